@@ -92,7 +92,7 @@ swarm::Result<swarmd::executor::v1::Description> AskProgram(
     const swarm::conformance::ProgramSetup& setup) {
   swarm::conformance::ProgramRig rig(setup);
   SWARM_RETURN_IF_ERROR(rig.Describe().status());
-  swarmd::executor::v1::Description claims = rig.Claims();
+  swarmd::executor::v1::Description claims = rig.ProgramDescription();
   for (const std::string field : {"network", "root"}) {
     if (geteuid() == 0 || !swarm::executor_external::Applies(claims, field)) continue;
     return swarm::Status(swarm::Code::kPermissionDenied,

@@ -19,7 +19,7 @@ class ProgramFixture : public ExecutorSuite {
   pb::Task Script(const std::string& script) {
     return TaskOf([&](auto& container) { program().Shell(container, script); });
   }
-  Controller& RunToItsEnd(const pb::Task& spec) {
+  Controller& RunToCompletion(const pb::Task& spec) {
     Controller& task = Control(spec);
     Launch(task);
     EXPECT_EQ(Run(task, &Controller::Wait).status, Status::Ok());

@@ -162,7 +162,7 @@ Result<pb::NodeDescription> ProgramRig::Describe() {
       [this](auto done) { executor().Describe(std::move(done)); });
 }
 
-wire::Description ProgramRig::Claims() {
+wire::Description ProgramRig::ProgramDescription() {
   executor_external::Program& program = ProgramOf(executor());
   return WaitFor<wire::Description>([&program](auto done) {
     program.loop()->Post(

@@ -60,7 +60,7 @@ class ProgramRig final : public ThreadedRig {
   // Waits until the program has started for the first time. An error says why it does not answer.
   Result<pb::NodeDescription> Describe();
   // Returns the program's description of itself.
-  swarmd::executor::v1::Description Claims();
+  swarmd::executor::v1::Description ProgramDescription();
   // Calls the program directly, bypassing the plugin's controllers, and returns its answer.
   Result<swarmd::executor::v1::HealthResult> CheckHealth(const std::string& task_id,
                                                          const std::string& script,

@@ -16,7 +16,7 @@ using testing::IsEmpty;
 class ProgramSuite : public ProgramFixture {};
 
 TEST_P(ProgramSuite, NamesOnlyFieldsAndCallsThatExist) {
-  const auto claims = program().Claims();
+  const auto claims = program().ProgramDescription();
   for (const std::string& name : claims.fields()) {
     EXPECT_NE(swarmd::executor::v1::Task::descriptor()->FindFieldByName(name), nullptr)
         << "Task has no field " << name;
@@ -28,11 +28,11 @@ TEST_P(ProgramSuite, ATaskGetsItsEnvironmentAndFolder) {
   pb::Task spec = Script("echo \"$GREETING\"; pwd");
   spec.mutable_spec()->mutable_container()->add_env("GREETING=a b=c");
   spec.mutable_spec()->mutable_container()->set_dir("/tmp");
-  EXPECT_THAT(program().ReadAll(RunToItsEnd(spec)).texts(), ElementsAre("a b=c\n", "/tmp\n"));
+  EXPECT_THAT(program().ReadAll(RunToCompletion(spec)).texts(), ElementsAre("a b=c\n", "/tmp\n"));
 }
 
 TEST_P(ProgramSuite, LinesKeepTheirBytesStreamsAndTimes) {
-  Controller& task = RunToItsEnd(Script("printf 'caf\\351\\n'; echo error >&2"));
+  Controller& task = RunToCompletion(Script("printf 'caf\\351\\n'; echo error >&2"));
   const Output first = program().ReadAll(task);
   const Output second = program().ReadAll(task);
   EXPECT_EQ(first.end, Status::Ok());
@@ -46,7 +46,7 @@ TEST_P(ProgramSuite, LinesKeepTheirBytesStreamsAndTimes) {
 }
 
 TEST_P(ProgramSuite, LogsHaveATailAndABeginning) {
-  Controller& task = RunToItsEnd(Script("echo 1; echo 2; echo 3"));
+  Controller& task = RunToCompletion(Script("echo 1; echo 2; echo 3"));
   // SwarmKit asks for the last n lines with -n-1.
   EXPECT_THAT(program().ReadAll(task, -3).texts(), ElementsAre("2\n", "3\n"));
   EXPECT_THAT(program().ReadAll(task, -1).texts(), IsEmpty());
@@ -121,11 +121,11 @@ TEST_P(ProgramSuite, ARebootEndsTheTasks) {
   const StepResult end = Run(after, &Controller::Wait);
   EXPECT_TRUE(end.exit_code.value_or(0) != 0 || end.status.code() == Code::kNotFound)
       << "all processes of the task were killed, but Wait says: " << end.status;
-  RunToItsEnd(Script("true"));
+  RunToCompletion(Script("true"));
 }
 
 TEST_P(ProgramSuite, ATaskThatHasEndedIsNotStartedAgain) {
-  Controller& task = RunToItsEnd(Script("echo once"));
+  Controller& task = RunToCompletion(Script("echo once"));
   const Output before = program().ReadAll(task);
   ASSERT_THAT(before.texts(), ElementsAre("once\n"));
   ASSERT_EQ(program().Replace(), Status::Ok());

@@ -14,7 +14,7 @@ constexpr const char* kProtocolText =
     ;
 
 // Maps a case to its rules. Each rule is identified by words from its declaration or its comment.
-const std::map<std::string, std::vector<std::string>>& PlacesOfRules() {
+const std::map<std::string, std::vector<std::string>>& RuleKeywordsByCase() {
   static const std::map<std::string, std::vector<std::string>> places = {
       {"Exec_PassesInputOutputAndTheExitCode",
        {"rpc Exec(", "string user = 4", "If it cannot be started"}},
@@ -73,8 +73,8 @@ std::string Quote(const std::string& words, bool in_comment) {
 }  // namespace
 
 std::string RuleOf(const std::string& case_name) {
-  const auto listed = PlacesOfRules().find(case_name);
-  if (listed == PlacesOfRules().end()) {
+  const auto listed = RuleKeywordsByCase().find(case_name);
+  if (listed == RuleKeywordsByCase().end()) {
     // The names of the other cases begin with the name of their call, or equal the name of their
     // field.
     const std::string call = Quote("rpc " + case_name.substr(0, case_name.find('_')) + "(", false);

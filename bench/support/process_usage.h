@@ -11,7 +11,7 @@
 
 namespace swarm::bench {
 
-inline double ProcessorSeconds(pid_t pid) {
+inline double CpuSeconds(pid_t pid) {
   clockid_t clock{};
   timespec used{};
   if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &used) != 0) return 0;

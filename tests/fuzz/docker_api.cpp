@@ -28,10 +28,10 @@ ApiRig& ResetRig() {
   return *rig;
 }
 
-// `composed` is true if the manager wrote the body itself, so that no engine could have corrupted
-// it.
-void CheckResponse(const Response& response, bool composed) {
-  if (!composed) return;
+// `written_by_manager` is true if the manager wrote the body itself, so that no engine could have
+// corrupted it.
+void CheckResponse(const Response& response, bool written_by_manager) {
+  if (!written_by_manager) return;
   const std::string internal = R"({"message":")" + std::string(dockerapi::kInternalError);
   SWARM_CHECK(!response.body.starts_with(internal), "no handler throws");
   const bool json = response.head.find("Content-Type: application/json") != std::string::npos &&
@@ -49,13 +49,13 @@ constexpr const char* kContainer =
     R"("NetworkingConfig":{"EndpointsConfig":{"local":{}}}})";
 
 // A client's `request`, and one `call` to an engine that it causes. That call's answer is fuzzed.
-struct Occasion {
+struct EngineCallCase {
   const char* call;
   const char* request = call;  // if null, the engine client reads the call's frames
   const char* body = "";
-  bool composed = true;
+  bool written_by_manager = true;
 };
-constexpr Occasion kOccasions[] = {
+constexpr EngineCallCase kEngineCallCases[] = {
     {"GET /info"},
     {"GET /info", "POST /build", "", false},
     {"GET /containers/json"},
@@ -197,25 +197,25 @@ std::vector<std::string> DockerRouteSeeds() {
 
 void EngineAnswer(std::string_view input) {
   if (input.empty()) return;
-  const Occasion& occasion =
-      kOccasions[static_cast<unsigned char>(input[0]) % std::size(kOccasions)];
+  const EngineCallCase& call_case =
+      kEngineCallCases[static_cast<unsigned char>(input[0]) % std::size(kEngineCallCases)];
   ApiRig& rig = ResetRig();
-  rig.SetAnswer(occasion.call, std::string(input.substr(1)));
-  if (occasion.request == nullptr) return ReadFrames(rig.EngineAddress());
-  const Response response = rig.Ask(occasion.request, occasion.body);
+  rig.SetAnswer(call_case.call, std::string(input.substr(1)));
+  if (call_case.request == nullptr) return ReadFrames(rig.EngineAddress());
+  const Response response = rig.Ask(call_case.request, call_case.body);
   // Unless the request is tunnelled to the engine, the manager itself must write a status line.
-  SWARM_CHECK(response.status != 0 || !occasion.composed, "a request gets an answer");
-  CheckResponse(response, occasion.composed);
+  SWARM_CHECK(response.status != 0 || !call_case.written_by_manager, "a request gets an answer");
+  CheckResponse(response, call_case.written_by_manager);
   // The manager caches this answer. Overwrite it with the usual one, so that later inputs are not
   // affected.
-  if (occasion.call == std::string_view("GET /info")) ResetRig().Ask("GET /info");
+  if (call_case.call == std::string_view("GET /info")) ResetRig().Ask("GET /info");
 }
 
 std::vector<std::string> EngineAnswerSeeds() {
   std::vector<std::string> out;
   char number = 0;
-  for (const Occasion& occasion : kOccasions) {
-    const std::string body = ApiRig::UsualAnswer(occasion.call);
+  for (const EngineCallCase& call_case : kEngineCallCases) {
+    const std::string body = ApiRig::UsualAnswer(call_case.call);
     out.push_back(number + body);
     std::array<char, 24> size{};
     std::snprintf(size.data(), size.size(), "%zx\r\n", body.size());

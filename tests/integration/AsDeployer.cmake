@@ -1,7 +1,7 @@
 # The cases that do not run as a deployer, each with its reason.
 set(SWARM_NOT_AS_DEPLOYER
   # Its stacks mount folders and sockets of the node.
-  StacksTest.BothWaysLeadToTheSameServices
+  StacksTest.DockerAndSwarmctlDeployTheSameServices
   # The project's folders become folders of the node only through that node's socket.
   StackMountsTest.DataStaysWhereTheFirstDeploymentPutIt
   # It creates a service outside of any stack.

@@ -60,7 +60,7 @@ class Report {
               << std::flush;
     return took.has_value();
   }
-  void MeasureRest(const std::string& name, Duration time) {
+  void MeasureIdle(const std::string& name, Duration time) {
     const auto before = Bytes();
     cluster_.sim().RunFor(time);
     const double kilobytes = static_cast<double>(Bytes() - before) / 1000 / members_;
@@ -106,7 +106,7 @@ int main(int argc, char** argv) {
   cluster.sim().RunFor(60s);
   malloc_trim(0);
   const std::uint64_t full = ResidentBytes();
-  report.MeasureRest("nothing changes", 60s);
+  report.MeasureIdle("nothing changes", 60s);
   good &= report.Measure("one more endpoint, told to all", [&] {
     AddEndpoint(cluster, 3, endpoints);
     cluster[3]->Spread(kNetwork, 10s, nullptr);

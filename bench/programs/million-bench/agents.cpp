@@ -50,7 +50,7 @@ class CountingExecutor final : public Executor {
 // Limits concurrent connection attempts; further agents back off. A real node has its own CPU for
 // its handshake and its first assignments. Here thousands of agents share a few threads, and would
 // all be stuck in those threads' queues.
-constexpr int kMostDialling = 12;
+constexpr int kMaxConcurrentDials = 12;
 std::atomic<int> dialling = 0;
 
 // Plays the part of a node's core for one agent. Like the core, it dials again for each session.
@@ -60,7 +60,7 @@ class NodeCore final : public ManagerSource, public AgentEvents {
       : network_(network), address_(std::move(address)), counters_(counters) {}
 
   std::shared_ptr<Channel> Select() noexcept override {
-    if (dialling >= kMostDialling) return nullptr;
+    if (dialling >= kMaxConcurrentDials) return nullptr;
     if (!std::exchange(dialling_, true)) ++dialling;
     DialOptions options;
     options.server_name = "swarm-manager";
@@ -122,7 +122,7 @@ Status RunAgents(const AgentGroup& group) {
   options.io = rpc::MakeIoThread();
   SWARM_ASSIGN_OR_RETURN(const auto authority, rpc::MakeNetwork(options)->Dial(group.address, {}));
   executor_sim::SimOptions machine;
-  machine.labels[kGroupLabel] = group.fate;
+  machine.labels[kGroupLabel] = group.group_label;
   std::deque<SimulatedNode> nodes;
   while (std::ssize(nodes) < group.count) {
     SWARM_ASSIGN_OR_RETURN(const Admitted admitted,

@@ -35,7 +35,7 @@ struct AgentGroup {
   std::string address;  // of the manager
   std::string token;
   std::string roots_pem;
-  std::string fate;  // the value of the agents' kGroupLabel
+  std::string group_label;  // the value of the agents' kGroupLabel
   std::int64_t count = 0;
 };
 

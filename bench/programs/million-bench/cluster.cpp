@@ -23,7 +23,7 @@ namespace {
 
 constexpr const char* kManagerAddress = "127.0.0.1:4242";
 // Limited because each agent needs four file descriptors.
-constexpr std::int64_t kAgentsOfAProcess = 2500;
+constexpr std::int64_t kAgentsPerProcess = 2500;
 
 Result<pid_t> StartProcess(const std::vector<std::string>& command, std::vector<int> descriptors) {
   base::SpawnOptions options;
@@ -44,7 +44,7 @@ Result<pid_t> StartProcess(const std::vector<std::string>& command, std::vector<
 
 // Kills the process, and returns the CPU time that it has used.
 double KillProcess(pid_t pid) {
-  const double used = ProcessorSeconds(pid);
+  const double used = CpuSeconds(pid);
   kill(pid, SIGKILL);
   base::WaitForChild(pid);
   return used;
@@ -72,7 +72,7 @@ Status Await(const std::string& what, std::int64_t limit, Duration pause,
 Cluster::Cluster(std::string build, std::string folder, std::int64_t limit)
     : build_(std::move(build)),
       folder_(std::move(folder)),
-      limit_(limit),
+      timeout_seconds_(limit),
       network_(rpc::MakeNetwork({})) {
   std::filesystem::create_directory(folder_);
   std::ofstream(folder_ + "/swarmd.yaml") << "plugins: {executor: [{use: sim, default: true}]}\n";
@@ -92,7 +92,7 @@ Status Cluster::StartManager() {
                                        folder_ + "/state", "--listen-remote-api", kManagerAddress,
                                        "--listen-control-api", socket()},
                                       {base::kDevNull, log.get(), log.get()}));
-  return Await("the manager answers", limit_, std::chrono::milliseconds(50),
+  return Await("the manager answers", timeout_seconds_, std::chrono::milliseconds(50),
                [this]() -> Result<bool> {
                  SWARM_RETURN_IF_ERROR(CheckProcesses());
                  // Dial anew each time, because a failed channel backs off before it reconnects.
@@ -110,25 +110,26 @@ void Cluster::KillManager() {
   if (manager_ > 0) killed_manager_seconds_ += KillProcess(std::exchange(manager_, -1));
 }
 
-Status Cluster::StartAgents(std::int64_t count, const std::string& fate) {
-  for (; count > 0; count -= kAgentsOfAProcess) {
+Status Cluster::StartAgents(std::int64_t count, const std::string& group_label) {
+  for (; count > 0; count -= kAgentsPerProcess) {
     const base::Fd shared = base::MemoryFile();
     SWARM_ASSIGN_OR_RETURN(const AgentCounters* counters, AgentCounters::Map(shared.get()));
     SWARM_ASSIGN_OR_RETURN(
         const pid_t pid,
-        StartProcess({std::filesystem::read_symlink("/proc/self/exe"), "agents", kManagerAddress,
-                      token_, roots_pem_, fate, std::to_string(std::min(count, kAgentsOfAProcess))},
-                     {base::kDevNull, STDERR_FILENO, STDERR_FILENO, shared.get()}));
-    groups_.push_back({pid, fate, counters});
+        StartProcess(
+            {std::filesystem::read_symlink("/proc/self/exe"), "agents", kManagerAddress, token_,
+             roots_pem_, group_label, std::to_string(std::min(count, kAgentsPerProcess))},
+            {base::kDevNull, STDERR_FILENO, STDERR_FILENO, shared.get()}));
+    groups_.push_back({pid, group_label, counters});
   }
   return {};
 }
 
 void Cluster::LoseAgents() {
   for (const Group& group : groups_) {
-    if (group.fate == kLost) killed_agent_seconds_ += KillProcess(group.pid);
+    if (group.group_label == kLost) killed_agent_seconds_ += KillProcess(group.pid);
   }
-  std::erase_if(groups_, [](const Group& group) { return group.fate == kLost; });
+  std::erase_if(groups_, [](const Group& group) { return group.group_label == kLost; });
 }
 
 Result<double> Cluster::Swarmctl(const std::vector<std::string>& arguments) const {
@@ -137,7 +138,8 @@ Result<double> Cluster::Swarmctl(const std::vector<std::string>& arguments) cons
   const auto start = Steady::now();
   SWARM_ASSIGN_OR_RETURN(const pid_t pid,
                          StartProcess(command, {base::kDevNull, base::kDevNull, STDERR_FILENO}));
-  if (base::WaitForChild(pid, std::chrono::seconds(limit_)) == 0) return SecondsSince(start);
+  if (base::WaitForChild(pid, std::chrono::seconds(timeout_seconds_)) == 0)
+    return SecondsSince(start);
   return Status(Code::kUnknown, "swarmctl " + arguments[0] + " failed or did not end");
 }
 
@@ -149,13 +151,13 @@ Status Cluster::CheckProcesses() const {
   return {};
 }
 
-double Cluster::ManagerSeconds() const {
-  return killed_manager_seconds_ + (manager_ > 0 ? ProcessorSeconds(manager_) : 0);
+double Cluster::ManagerCpuSeconds() const {
+  return killed_manager_seconds_ + (manager_ > 0 ? CpuSeconds(manager_) : 0);
 }
 
-double Cluster::AgentSeconds() const {
+double Cluster::AgentCpuSeconds() const {
   double sum = killed_agent_seconds_;
-  for (const Group& group : groups_) sum += ProcessorSeconds(group.pid);
+  for (const Group& group : groups_) sum += CpuSeconds(group.pid);
   return sum;
 }
 

@@ -44,7 +44,7 @@ class Cluster {
   Status StartManager();
   void KillManager();
   // Returns without waiting for the agents to join.
-  Status StartAgents(std::int64_t count, const std::string& fate);
+  Status StartAgents(std::int64_t count, const std::string& group_label);
   void LoseAgents();
   // Runs swarmctl, and returns how many seconds it took.
   Result<double> Swarmctl(const std::vector<std::string>& arguments) const;
@@ -56,8 +56,8 @@ class Cluster {
   pid_t manager() const { return manager_; }
   std::string log_path() const { return folder_ + "/log"; }
   // These two return CPU time, including that of killed processes.
-  double ManagerSeconds() const;
-  double AgentSeconds() const;
+  double ManagerCpuSeconds() const;
+  double AgentCpuSeconds() const;
   // These return sums over the living agents.
   std::int64_t InSession() const;
   std::int64_t SessionsOpened() const;
@@ -66,7 +66,7 @@ class Cluster {
  private:
   struct Group {
     pid_t pid;
-    std::string fate;
+    std::string group_label;
     const AgentCounters* counters;
   };
 
@@ -74,7 +74,7 @@ class Cluster {
 
   const std::string build_;
   const std::string folder_;
-  const std::int64_t limit_;
+  const std::int64_t timeout_seconds_;
   const std::unique_ptr<Network> network_;
   std::shared_ptr<Channel> control_;
   pid_t manager_ = -1;

@@ -32,7 +32,7 @@ TASKS             the sizes to run, one after the other (10000 100000 1000000)
 --log=FILE        keeps the manager's log
 )";
 
-Result<std::int64_t> Positive(const std::string& text) {
+Result<std::int64_t> ParsePositive(const std::string& text) {
   constexpr std::int64_t kMost = 100'000'000;
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -50,7 +50,7 @@ Status SetOption(const std::string& name, const std::string& value, Plan* plan) 
   if (texts.contains(name)) {
     *texts.at(name) = value;
   } else if (numbers.contains(name)) {
-    SWARM_ASSIGN_OR_RETURN(*numbers.at(name), Positive(value));
+    SWARM_ASSIGN_OR_RETURN(*numbers.at(name), ParsePositive(value));
   } else if (name == "--phases") {
     plan->phases = base::SplitNonEmpty(value, ",");
     for (const std::string& phase : plan->phases) {
@@ -71,7 +71,7 @@ Result<std::vector<Plan>> ReadPlans(const std::vector<std::string>& arguments) {
       SWARM_RETURN_IF_ERROR(
           SetOption(argument.substr(0, equals), argument.substr(equals + 1), &common));
     } else {
-      SWARM_ASSIGN_OR_RETURN(sizes.emplace_back(), Positive(argument));
+      SWARM_ASSIGN_OR_RETURN(sizes.emplace_back(), ParsePositive(argument));
     }
   }
   if (common.work.empty()) return Status(Code::kInvalidArgument, "run it with bench/million-tasks");
@@ -91,12 +91,12 @@ Result<std::vector<Plan>> ReadPlans(const std::vector<std::string>& arguments) {
 // Prints the costs, and compares them with `before`, the costs of a smaller run. Larger tables miss
 // the caches more often, so a cost may grow a little.
 Status CheckLinear(const Costs& before, const Costs& costs) {
-  constexpr double kMostGrowth = 2;
+  constexpr double kMaxGrowthFactor = 2;
   Status status;
   for (const auto& [name, cost] : costs) {
     std::printf("%-20s %7.0f for each task on the manager\n", name.c_str(), cost);
     const auto earlier = before.find(name);
-    if (earlier == before.end() || cost <= kMostGrowth * earlier->second) continue;
+    if (earlier == before.end() || cost <= kMaxGrowthFactor * earlier->second) continue;
     status = {Code::kOutOfRange, "\"" + name + "\" has more than doubled since the size before"};
   }
   return status;

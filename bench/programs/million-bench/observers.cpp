@@ -29,14 +29,14 @@ Status NodeWatch::Begin(Channel& control) {
     begun.set_value();
     while (status.ok()) status = ReadMessage();
     const std::lock_guard lock(mutex_);
-    ended_ = status.WithContext("the watch of the nodes");
+    end_status_ = status.WithContext("the watch of the nodes");
   });
   if (greeted.wait_for(std::chrono::minutes(2)) != std::future_status::ready) {
     return {Code::kDeadlineExceeded, "the watch of the nodes does not begin"};
   }
   SWARM_ASSIGN_OR_RETURN(const auto all, Call<pb::ListNodesResponse>(control, "Control/ListNodes",
                                                                      pb::ListNodesRequest()));
-  for (const pb::Node& node : all.nodes()) Note(node);
+  for (const pb::Node& node : all.nodes()) RecordIfDown(node);
   return {};
 }
 
@@ -44,12 +44,12 @@ void NodeWatch::End() {
   if (!reader_.joinable()) return;
   stream_->Cancel();
   reader_.join();
-  ended_ = {};
+  end_status_ = {};
 }
 
 Result<NodeWatch::Down> NodeWatch::down() const {
   const std::lock_guard lock(mutex_);
-  SWARM_RETURN_IF_ERROR(ended_);
+  SWARM_RETURN_IF_ERROR(end_status_);
   return down_;
 }
 
@@ -62,16 +62,16 @@ Status NodeWatch::ReadMessage() {
   SWARM_ASSIGN_OR_RETURN(const auto payload, read.get());
   if (!payload) return {Code::kUnavailable, "the manager has ended it"};
   SWARM_ASSIGN_OR_RETURN(const auto message, payload->As<pb::WatchMessage>());
-  for (const auto& event : message->events()) Note(event.object().node());
+  for (const auto& event : message->events()) RecordIfDown(event.object().node());
   return {};
 }
 
-void NodeWatch::Note(const pb::Node& node) {
+void NodeWatch::RecordIfDown(const pb::Node& node) {
   if (node.status().state() != pb::NodeStatus::DOWN) return;
   const auto& labels = node.description().engine().labels();
-  const auto fate = labels.find(kGroupLabel);
+  const auto group_label = labels.find(kGroupLabel);
   const std::lock_guard lock(mutex_);
-  const bool lost = losing_ && fate != labels.end() && fate->second == kLost;
+  const bool lost = loss_expected_ && group_label != labels.end() && group_label->second == kLost;
   (lost ? down_.lost : down_.alive).insert(node.id());
 }
 

@@ -29,20 +29,20 @@ class NodeWatch {
   Status Begin(Channel& control);
   void End();
   // From now on, nodes whose kGroupLabel is kLost are expected to be DOWN.
-  void ExpectLoss() { losing_ = true; }
+  void ExpectLoss() { loss_expected_ = true; }
   // Returns an error if the watch has ended by itself, and so may have missed nodes.
   Result<Down> down() const;
 
  private:
   Status ReadMessage();
-  void Note(const pb::Node& node);
+  void RecordIfDown(const pb::Node& node);
 
   std::shared_ptr<ClientStream> stream_;
   std::thread reader_;
-  std::atomic<bool> losing_ = false;
+  std::atomic<bool> loss_expected_ = false;
   mutable std::mutex mutex_;  // guards the rest
   Down down_;
-  Status ended_;
+  Status end_status_;
 };
 
 // Runs one small service after the other, with a second between them.

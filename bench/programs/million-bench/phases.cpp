@@ -20,7 +20,7 @@ namespace {
 // Text that a phase prints after the common columns.
 using Remark = Result<std::string>;
 
-constexpr double kLongestSmallService = 1;  // seconds
+constexpr double kMaxSmallServiceSeconds = 1;  // seconds
 
 std::string Fixed(double value, int digits) {
   std::string text(32, '\0');
@@ -63,8 +63,8 @@ class Phases {
 
  private:
   Channel& control() const { return *cluster_.control(); }
-  std::int64_t to_lose() const { return plan_.agents / 10; }
-  void BeginSmallServices() { small_.emplace(cluster_.control(), plan_.limit); }
+  std::int64_t agents_to_kill() const { return plan_.agents / 10; }
+  void BeginSmallServices() { small_services_.emplace(cluster_.control(), plan_.limit); }
 
   Status Until(const std::string& what, const std::function<Result<bool>()>& done) {
     return Await(what, plan_.limit, std::chrono::milliseconds(50), [&]() -> Result<bool> {
@@ -85,16 +85,17 @@ class Phases {
 
   Status Measure(const char* name, Remark (Phases::*phase)()) {
     ResetPeakMemory(cluster_.manager());
-    const double manager_before = cluster_.ManagerSeconds();
-    const double agents_before = cluster_.AgentSeconds();
+    const double manager_before = cluster_.ManagerCpuSeconds();
+    const double agents_before = cluster_.AgentCpuSeconds();
     sessions_before_ = cluster_.SessionsOpened();
     start_ = Steady::now();
     const Remark remark = (this->*phase)();
     const double wall = SecondsSince(start_);
-    const double manager = cluster_.ManagerSeconds() - manager_before;
-    const double agents = cluster_.AgentSeconds() - agents_before;
-    const auto small = small_ ? small_->End() : Result<std::vector<double>>(std::vector<double>());
-    small_.reset();
+    const double manager = cluster_.ManagerCpuSeconds() - manager_before;
+    const double agents = cluster_.AgentCpuSeconds() - agents_before;
+    const auto small = small_services_ ? small_services_->End()
+                                       : Result<std::vector<double>>(std::vector<double>());
+    small_services_.reset();
     const auto down = nodes_.down();
     const bool timed = small.ok() && !small->empty();
     std::printf(
@@ -106,12 +107,12 @@ class Phases {
         timed ? Fixed(small->back(), 2).c_str() : "-", remark.ok() ? remark->c_str() : "FAILED");
     SWARM_RETURN_IF_ERROR(remark.status());
     SWARM_RETURN_IF_ERROR(small.status());
-    if (timed && small->back() > kLongestSmallService) slow_phases_ += std::string(" ") + name;
-    if (phase == &Phases::Create || phase == &Phases::Update) NoteCosts(name, manager);
+    if (timed && small->back() > kMaxSmallServiceSeconds) slow_phases_ += std::string(" ") + name;
+    if (phase == &Phases::Create || phase == &Phases::Update) RecordCosts(name, manager);
     return down.status();
   }
 
-  void NoteCosts(const std::string& phase, double seconds) {
+  void RecordCosts(const std::string& phase, double seconds) {
     const double million_tasks = static_cast<double>(plan_.tasks) / 1e6;
     const double megabytes = Megabytes(cluster_.manager(), "VmHWM") - megabytes_without_tasks_;
     costs_[phase + ", microseconds"] = seconds / million_tasks;
@@ -119,8 +120,8 @@ class Phases {
   }
 
   Remark Join() {
-    SWARM_RETURN_IF_ERROR(cluster_.StartAgents(plan_.agents - to_lose(), "kept"));
-    SWARM_RETURN_IF_ERROR(cluster_.StartAgents(to_lose(), kLost));
+    SWARM_RETURN_IF_ERROR(cluster_.StartAgents(plan_.agents - agents_to_kill(), "kept"));
+    SWARM_RETURN_IF_ERROR(cluster_.StartAgents(agents_to_kill(), kLost));
     SWARM_RETURN_IF_ERROR(
         Until("all agents have joined", [this] { return cluster_.InSession() == plan_.agents; }));
     return std::string();
@@ -178,7 +179,7 @@ class Phases {
     const std::int64_t tasks = cluster_.TasksReceived(image_);
     nodes_.ExpectLoss();
     cluster_.LoseAgents();
-    lost_agents_ = to_lose();
+    lost_agents_ = agents_to_kill();
     lost_tasks_ = tasks - cluster_.TasksReceived(image_);
     sessions_before_ = cluster_.SessionsOpened();
     SWARM_RETURN_IF_ERROR(Until("the lost nodes are DOWN", [this]() -> Result<bool> {
@@ -219,7 +220,7 @@ class Phases {
     }
     std::int64_t running = 0;
     for (const std::string& id : services_) {
-      SWARM_ASSIGN_OR_RETURN(const auto wanted, ListWanted(control(), id));
+      SWARM_ASSIGN_OR_RETURN(const auto wanted, ListDesiredRunningTasks(control(), id));
       running += std::ranges::count_if(wanted.tasks(), [&](const pb::Task& task) {
         return task.status().state() == pb::RUNNING && !down.lost.contains(task.node_id()) &&
                task.spec().container().image() == kImages[image_];
@@ -239,7 +240,7 @@ class Phases {
   Costs& costs_;
   Cluster cluster_;
   NodeWatch nodes_;
-  std::optional<SmallServices> small_;
+  std::optional<SmallServices> small_services_;
   std::vector<std::string> services_;
   std::size_t image_ = 0;
   std::int64_t lost_agents_ = 0;

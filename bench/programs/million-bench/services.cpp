@@ -53,7 +53,7 @@ Result<std::int64_t> CountRunning(Channel& control, const std::vector<std::strin
   return static_cast<std::int64_t>(running);
 }
 
-Result<pb::ListTasksResponse> ListWanted(Channel& control, const std::string& id) {
+Result<pb::ListTasksResponse> ListDesiredRunningTasks(Channel& control, const std::string& id) {
   pb::ListTasksRequest request;
   request.mutable_filters()->add_service_ids(id);
   request.mutable_filters()->add_desired_states(pb::RUNNING);
@@ -69,7 +69,7 @@ Result<double> RunSmallService(Channel& control, std::int64_t limit) {
   SWARM_ASSIGN_OR_RETURN(const std::string id, CreateService(control, std::move(spec)));
   SWARM_RETURN_IF_ERROR(
       Await("a small service runs", limit, std::chrono::milliseconds(20), [&]() -> Result<bool> {
-        SWARM_ASSIGN_OR_RETURN(const auto found, ListWanted(control, id));
+        SWARM_ASSIGN_OR_RETURN(const auto found, ListDesiredRunningTasks(control, id));
         return found.tasks_size() == 1 && found.tasks(0).status().state() == pb::RUNNING;
       }));
   const double seconds = SecondsSince(start);

@@ -21,7 +21,7 @@ Status SetImage(Channel& control, const std::string& id, std::string_view image)
 // tasks.
 Result<std::int64_t> CountRunning(Channel& control, const std::vector<std::string>& ids);
 // The tasks of a service that are meant to run.
-Result<pb::ListTasksResponse> ListWanted(Channel& control, const std::string& id);
+Result<pb::ListTasksResponse> ListDesiredRunningTasks(Channel& control, const std::string& id);
 
 // Creates a service with one task on a node that will not be killed, waits until the task runs, and
 // removes the service. Returns the seconds from the request until the task ran.

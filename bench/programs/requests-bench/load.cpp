@@ -19,15 +19,15 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr const char* kAsk = "GET / HTTP/1.1\r\nHost: bench\r\n\r\n";
-constexpr const char* kAskLast = "GET / HTTP/1.1\r\nHost: bench\r\nConnection: close\r\n\r\n";
+constexpr const char* kRequest = "GET / HTTP/1.1\r\nHost: bench\r\n\r\n";
+constexpr const char* kLastRequest = "GET / HTTP/1.1\r\nHost: bench\r\nConnection: close\r\n\r\n";
 
 volatile std::sig_atomic_t terminated = 0;
 
 struct Connection {
   int requests_left = 0;
-  bool waits = false;     // waits for an answer
-  bool answered = false;  // has its last answer, and waits for the server to close
+  bool awaits_answer = false;  // waits for an answer
+  bool answered = false;       // has its last answer, and waits for the server to close
   Clock::time_point begun;
   std::string input;
 };
@@ -73,12 +73,12 @@ class Load {
   LoadResult Run() {
     auto end = begin_ + options_.duration;
     auto next_check = begin_;
-    while (Clock::now() < end || waiting_ > 0) {
+    while (Clock::now() < end || in_flight_ > 0) {
       const auto now = Clock::now();
       if (terminated != 0) end = std::min(end, now);
       if (now < end) SendDue(now);
       if (now >= next_check) {
-        EndLate(now);
+        CloseTimedOut(now);
         next_check = now + std::chrono::milliseconds(100);
       }
       std::array<epoll_event, 256> events{};
@@ -96,7 +96,7 @@ class Load {
   void SendDue(Clock::time_point now) {
     const std::chrono::duration<double> elapsed = now - begin_;
     const auto due = static_cast<std::uint64_t>(elapsed.count() * options_.rate);
-    while (sent_ < due && waiting_ < options_.most_at_once) {
+    while (sent_ < due && in_flight_ < options_.max_in_flight) {
       // A request counts as late if it is more than 50 ms behind schedule.
       if (due - sent_ > static_cast<std::uint64_t>(options_.rate) / 20) ++result_.late;
       ++sent_;
@@ -115,23 +115,23 @@ class Load {
     }
     Connection& connection = connections_.at(socket);
     connection.begun = Clock::now();
-    connection.waits = true;
-    ++waiting_;
+    connection.awaits_answer = true;
+    ++in_flight_;
     // On a new connection, the request is sent once it is writable.
-    if (connection.requests_left < options_.per_connection) Ask(socket, connection);
+    if (connection.requests_left < options_.per_connection) WriteRequest(socket, connection);
   }
 
   int Connect() {
     const auto targets = options_.lookup.empty() ? options_.targets : Resolve(options_.lookup);
     if (targets.empty()) {
-      Count("the name has no address");
+      CountFailure("the name has no address");
       return -1;
     }
     const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const sockaddr_in& to = targets[connected_++ % targets.size()];
     if (socket < 0 || (connect(socket, reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0 &&
                        errno != EINPROGRESS)) {
-      Count(std::strerror(errno));
+      CountFailure(std::strerror(errno));
       if (socket >= 0) close(socket);
       return -1;
     }
@@ -143,12 +143,12 @@ class Load {
     return socket;
   }
 
-  void Ask(int socket, Connection& connection) {
-    const char* text = connection.requests_left == 1 ? kAskLast : kAsk;
+  void WriteRequest(int socket, Connection& connection) {
+    const char* text = connection.requests_left == 1 ? kLastRequest : kRequest;
     --connection.requests_left;
     const auto size = static_cast<ssize_t>(std::strlen(text));
     if (send(socket, text, std::strlen(text), MSG_NOSIGNAL) != size)
-      End(socket, std::strerror(errno));
+      CloseConnection(socket, std::strerror(errno));
   }
 
   void Receive(int socket) {
@@ -157,24 +157,24 @@ class Load {
       int error = 0;
       socklen_t length = sizeof error;
       getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &length);
-      if (error != 0) return End(socket, std::strerror(error));
+      if (error != 0) return CloseConnection(socket, std::strerror(error));
       epoll_event event{.events = EPOLLIN, .data = {.fd = socket}};
       epoll_ctl(poll_, EPOLL_CTL_MOD, socket, &event);
-      return Ask(socket, connection);
+      return WriteRequest(socket, connection);
     }
     std::array<char, 4096> buffer{};
     const ssize_t size = recv(socket, buffer.data(), buffer.size(), 0);
     if (size < 0 && errno == EAGAIN) return;
-    if (size < 0) return End(socket, std::strerror(errno));
-    if (size == 0) return End(socket, "closed without an answer");
+    if (size < 0) return CloseConnection(socket, std::strerror(errno));
+    if (size == 0) return CloseConnection(socket, "closed without an answer");
     connection.input.append(buffer.data(), static_cast<std::size_t>(size));
     Reply reply;
     if (!TakeReply(connection.input, reply)) return;
-    if (!reply.problem.empty()) return End(socket, reply.problem);
-    Answered(socket, connection, reply);
+    if (!reply.problem.empty()) return CloseConnection(socket, reply.problem);
+    OnAnswer(socket, connection, reply);
   }
 
-  void Answered(int socket, Connection& connection, const Reply& reply) {
+  void OnAnswer(int socket, Connection& connection, const Reply& reply) {
     const auto took = Clock::now() - connection.begun;
     result_.microseconds.push_back(static_cast<std::uint32_t>(
         std::chrono::duration_cast<std::chrono::microseconds>(took).count()));
@@ -184,20 +184,20 @@ class Load {
     const std::size_t space = body.find(' ');
     ++result_.servers[body.substr(0, std::min<std::size_t>(space, 40))];
     if (space != std::string::npos && body.size() < 100) ++result_.clients[body.substr(space + 1)];
-    connection.waits = false;
-    --waiting_;
+    connection.awaits_answer = false;
+    --in_flight_;
     // The server closes first, so that none of our ports stays in TIME_WAIT.
     connection.answered = reply.last || connection.requests_left == 0;
     if (!connection.answered) idle_.push_back(socket);
   }
 
   // Closes the connection. That counts as a failure only if a request was waiting for its answer.
-  void End(int socket, const std::string& reason) {
+  void CloseConnection(int socket, const std::string& reason) {
     const auto found = connections_.find(socket);
-    if (found->second.waits) {
-      --waiting_;
+    if (found->second.awaits_answer) {
+      --in_flight_;
       const bool connected = found->second.requests_left < options_.per_connection;
-      Count(reason + (connected ? ", on an open connection" : ", while connecting"));
+      CountFailure(reason + (connected ? ", on an open connection" : ", while connecting"));
     } else if (!found->second.answered) {
       std::erase(idle_, socket);
     }
@@ -205,15 +205,16 @@ class Load {
     close(socket);
   }
 
-  void EndLate(Clock::time_point now) {
+  void CloseTimedOut(Clock::time_point now) {
     std::vector<int> late;
     for (const auto& [socket, connection] : connections_) {
-      if (connection.waits && now - connection.begun > options_.patience) late.push_back(socket);
+      if (connection.awaits_answer && now - connection.begun > options_.answer_timeout)
+        late.push_back(socket);
     }
-    for (const int socket : late) End(socket, "no answer in time");
+    for (const int socket : late) CloseConnection(socket, "no answer in time");
   }
 
-  void Count(const std::string& reason) {
+  void CountFailure(const std::string& reason) {
     const std::uint64_t count = ++result_.failures[reason];
     const std::chrono::duration<double> elapsed = Clock::now() - begin_;
     if (count <= 10) std::fprintf(stderr, "%.3f s: %s\n", elapsed.count(), reason.c_str());
@@ -224,7 +225,7 @@ class Load {
   const Clock::time_point begin_;
   std::unordered_map<int, Connection> connections_;
   std::vector<int> idle_;
-  std::size_t waiting_ = 0;
+  std::size_t in_flight_ = 0;
   std::uint64_t sent_ = 0;
   std::uint64_t connected_ = 0;
   LoadResult result_;

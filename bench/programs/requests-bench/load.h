@@ -16,10 +16,10 @@ struct LoadOptions {
   std::vector<sockaddr_in> targets;  // used in turn
   std::string lookup;  // if set, each connection resolves this name instead of using `targets`
   int rate = 1000;     // requests a second
-  std::chrono::seconds duration{10};  // or until SIGTERM
-  int per_connection = 1;             // requests per connection
-  std::size_t most_at_once = 2000;    // the limit of unanswered requests; more are delayed
-  std::chrono::seconds patience{5};   // an answer that takes longer is a failure
+  std::chrono::seconds duration{10};       // or until SIGTERM
+  int per_connection = 1;                  // requests per connection
+  std::size_t max_in_flight = 2000;        // the limit of unanswered requests; more are delayed
+  std::chrono::seconds answer_timeout{5};  // an answer that takes longer is a failure
 };
 
 struct LoadResult {

@@ -71,7 +71,7 @@ int Send(const std::vector<std::string>& arguments) {
       } else if (argument == "--per-connection") {
         options.per_connection = value;
       } else if (argument == "--at-once") {
-        options.most_at_once = static_cast<std::size_t>(value);
+        options.max_in_flight = static_cast<std::size_t>(value);
       } else {
         return std::fputs(kUsage, stderr), 2;
       }

@@ -43,28 +43,28 @@ class Server {
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGINT);
     sigprocmask(SIG_BLOCK, &signals, nullptr);
-    ending_ = signalfd(-1, &signals, SFD_CLOEXEC);
-    Watch(ending_);
+    signal_fd_ = signalfd(-1, &signals, SFD_CLOEXEC);
+    Watch(signal_fd_);
     Watch(listener_);
   }
   ~Server() {
     for (const auto& [socket, unused] : clients_) close(socket);
-    for (const int handle : {listener_, ending_, poll_}) close(handle);
+    for (const int handle : {listener_, signal_fd_, poll_}) close(handle);
   }
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
   void Run() {
-    while (!ends_ || (!clients_.empty() && Clock::now() < limit_)) {
+    while (!stopping_ || (!clients_.empty() && Clock::now() < stop_deadline_)) {
       std::array<epoll_event, 256> events{};
-      const int count = epoll_wait(poll_, events.data(), events.size(), ends_ ? 100 : -1);
+      const int count = epoll_wait(poll_, events.data(), events.size(), stopping_ ? 100 : -1);
       for (int i = 0; i < count; ++i) {
         const int handle = events[static_cast<std::size_t>(i)].data.fd;
-        if (handle == ending_) {
+        if (handle == signal_fd_) {
           // Clients that have already connected are still accepted.
-          ends_ = true;
-          limit_ = Clock::now() + std::chrono::seconds(5);
-          epoll_ctl(poll_, EPOLL_CTL_DEL, ending_, nullptr);
+          stopping_ = true;
+          stop_deadline_ = Clock::now() + std::chrono::seconds(5);
+          epoll_ctl(poll_, EPOLL_CTL_DEL, signal_fd_, nullptr);
           Accept();
         } else if (handle == listener_) {
           Accept();
@@ -104,22 +104,23 @@ class Server {
     Client& client = clients_.at(socket);
     std::array<char, 4096> buffer{};
     const ssize_t size = recv(socket, buffer.data(), buffer.size(), 0);
-    if (size <= 0) return End(socket);
+    if (size <= 0) return CloseConnection(socket);
     client.input.append(buffer.data(), static_cast<std::size_t>(size));
     for (std::size_t end = 0; (end = client.input.find("\r\n\r\n")) != std::string::npos;) {
       const bool last =
-          ends_ || client.input.substr(0, end).find("Connection: close") != std::string::npos;
+          stopping_ || client.input.substr(0, end).find("Connection: close") != std::string::npos;
       client.input.erase(0, end + 4);
       const std::string body = name_ + " " + client.address;
       const std::string answer =
           "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) +
           (last ? "\r\nConnection: close" : "") + "\r\n\r\n" + body;
-      if (send(socket, answer.data(), answer.size(), MSG_NOSIGNAL) < 0 || last) return End(socket);
+      if (send(socket, answer.data(), answer.size(), MSG_NOSIGNAL) < 0 || last)
+        return CloseConnection(socket);
     }
-    if (client.input.size() > 65536) End(socket);
+    if (client.input.size() > 65536) CloseConnection(socket);
   }
 
-  void End(int socket) {
+  void CloseConnection(int socket) {
     clients_.erase(socket);
     close(socket);
   }
@@ -127,9 +128,9 @@ class Server {
   const int listener_;
   const std::string name_;
   const int poll_;
-  int ending_ = -1;
-  bool ends_ = false;
-  Clock::time_point limit_;
+  int signal_fd_ = -1;
+  bool stopping_ = false;
+  Clock::time_point stop_deadline_;
   std::unordered_map<int, Client> clients_;
 };
 

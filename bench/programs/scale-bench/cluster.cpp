@@ -17,14 +17,14 @@
 namespace swarm::bench {
 namespace {
 
-void Must(bool good, const char* what) {
+void CheckOrExit(bool good, const char* what) {
   if (good) return;
   std::fprintf(stderr, "scale-bench: %s\n", what);
   std::exit(1);
 }
 
 // The rebalancer is done if no task starts for this long, which exceeds all of its own delays.
-constexpr Duration kQuiet = std::chrono::minutes(20);
+constexpr Duration kRebalanceIdleTime = std::chrono::minutes(20);
 
 std::string ServiceId(std::uint64_t number) { return "service" + std::to_string(number); }
 std::string NodeId(std::uint64_t number) { return "node" + std::to_string(number); }
@@ -46,9 +46,9 @@ Status CreateService(Transaction& tx, const std::string& id, std::uint64_t repli
 
 // Plays all nodes: an assigned task reaches its desired state immediately. The states are written
 // in batches, as the dispatcher writes them.
-class Engines final : public ComponentLogic {
+class SimulatedNodes final : public ComponentLogic {
  public:
-  Engines(ComponentContext& context, std::uint64_t& started)
+  SimulatedNodes(ComponentContext& context, std::uint64_t& started)
       : context_(context), started_(started) {}
 
   void Begin(const ViewPtr&) override {}
@@ -82,8 +82,9 @@ class Engines final : public ComponentLogic {
       if (changed->status.state == pb::RUNNING) ++started_;
       return tx.UpdateTask(std::move(changed));
     };
-    context_.Batch(ForEach(std::move(ids), change),
-                   [](const Status& status) { Must(status.ok(), "a state was not written"); });
+    context_.Batch(ForEach(std::move(ids), change), [](const Status& status) {
+      CheckOrExit(status.ok(), "a state was not written");
+    });
   }
 
   ComponentContext& context_;
@@ -121,8 +122,9 @@ void Cluster::StartLeader() {
           options.strategy = strategy_;
           return std::make_unique<scheduler::Scheduler>(context, options);
         });
-  Start({"engines", {Table::kTask}},
-        [this](ComponentContext& context) { return std::make_unique<Engines>(context, started_); });
+  Start({"engines", {Table::kTask}}, [this](ComponentContext& context) {
+    return std::make_unique<SimulatedNodes>(context, started_);
+  });
 }
 
 void Cluster::StopComponents(std::size_t kept) {
@@ -146,12 +148,12 @@ Cluster::~Cluster() {
 void Cluster::Start(ComponentOptions options,
                     Function<std::unique_ptr<ComponentLogic>(ComponentContext& context)> make) {
   components_.push_back(MakeComponent(context_, std::move(options), std::move(make)).value());
-  components_.back()->Start([](const Status& status) { Must(status.ok(), "no component"); });
+  components_.back()->Start([](const Status& status) { CheckOrExit(status.ok(), "no component"); });
 }
 
 void Cluster::Write(TransactionFn fn) {
   store_.CurrentWriter().value()->Update(std::move(fn), [](const Result<Index>& result) {
-    Must(result.ok(), "a change was not written");
+    CheckOrExit(result.ok(), "a change was not written");
   });
 }
 
@@ -173,9 +175,9 @@ void Cluster::AddNodes(std::uint64_t count) {
 
 double Cluster::SecondsUntilStarted(std::uint64_t tasks) {
   const std::clock_t begin = std::clock();
-  Must(simulation_.RunUntil([this, all = started_ + tasks] { return started_ >= all; },
-                            std::chrono::hours(10)),
-       "not all tasks run");
+  CheckOrExit(simulation_.RunUntil([this, all = started_ + tasks] { return started_ >= all; },
+                                   std::chrono::hours(10)),
+              "not all tasks run");
   simulation_.Settle();
   return static_cast<double>(std::clock() - begin) / CLOCKS_PER_SEC;
 }
@@ -245,7 +247,8 @@ Cluster::Moved Cluster::Rebalance() {
   const std::uint64_t before = started_;
   std::uint64_t last = started_;
   const std::clock_t begin = std::clock();
-  while (simulation_.RunUntil([this, last] { return started_ > last; }, kQuiet)) last = started_;
+  while (simulation_.RunUntil([this, last] { return started_ > last; }, kRebalanceIdleTime))
+    last = started_;
   return {static_cast<double>(std::clock() - begin) / CLOCKS_PER_SEC, started_ - before};
 }
 

@@ -16,7 +16,7 @@
 
 namespace swarm::bench {
 
-class Engines;
+class SimulatedNodes;
 
 class Cluster {
  public:

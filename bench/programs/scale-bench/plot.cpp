@@ -48,28 +48,28 @@ double StepFor(double most) {
 
 class Drawing {
  public:
-  Drawing(const Panel& panel, double left, double most_y, double step)
-      : panel_(panel), left_(left), most_y_(most_y), step_(step) {
-    least_x_ = panel.lines.front().points.front().first;
-    most_x_ = panel.lines.front().points.back().first;
+  Drawing(const Panel& panel, double left, double max_y, double step)
+      : panel_(panel), left_(left), max_y_(max_y), step_(step) {
+    min_x_ = panel.lines.front().points.front().first;
+    max_x_ = panel.lines.front().points.back().first;
     for (const Line& line : panel.lines) {
-      least_x_ = std::min(least_x_, line.points.front().first);
-      most_x_ = std::max(most_x_, line.points.back().first);
+      min_x_ = std::min(min_x_, line.points.front().first);
+      max_x_ = std::max(max_x_, line.points.back().first);
     }
   }
 
   std::string Draw() const {
     std::string out = Text(left_ + kLeft, 22, panel_.title, "font-weight=\"600\"");
-    for (double y = 0; y <= most_y_ + step_ / 2; y += step_) {
-      out += Rule(X(least_x_), Y(y), X(most_x_), Y(y), y == 0 ? "#6b7280" : "#e5e7eb");
-      out += Text(X(least_x_) - 8, Y(y) + 4, Number(y), "text-anchor=\"end\" fill=\"#4b5563\"");
+    for (double y = 0; y <= max_y_ + step_ / 2; y += step_) {
+      out += Rule(X(min_x_), Y(y), X(max_x_), Y(y), y == 0 ? "#6b7280" : "#e5e7eb");
+      out += Text(X(min_x_) - 8, Y(y) + 4, Number(y), "text-anchor=\"end\" fill=\"#4b5563\"");
     }
-    for (double x = std::pow(10, std::ceil(std::log10(least_x_) - 1e-9)); x <= most_x_ * 1.001;
+    for (double x = std::pow(10, std::ceil(std::log10(min_x_) - 1e-9)); x <= max_x_ * 1.001;
          x *= 10) {
       out += Rule(X(x), Y(0), X(x), Y(0) + 5, "#6b7280");
       out += Text(X(x), Y(0) + 19, Number(x), "text-anchor=\"middle\" fill=\"#4b5563\"");
     }
-    out += Text((X(least_x_) + X(most_x_)) / 2, kHeight - 8, panel_.x_name,
+    out += Text((X(min_x_) + X(max_x_)) / 2, kHeight - 8, panel_.x_name,
                 "text-anchor=\"middle\" fill=\"#4b5563\"");
     for (std::size_t i = 0; i < panel_.lines.size(); ++i) {
       out += DrawLine(panel_.lines[i], kColors[i % std::size(kColors)]);
@@ -79,11 +79,11 @@ class Drawing {
 
  private:
   double X(double value) const {
-    const double share = (std::log(value) - std::log(least_x_)) / (std::log(most_x_ / least_x_));
+    const double share = (std::log(value) - std::log(min_x_)) / (std::log(max_x_ / min_x_));
     return left_ + kLeft + share * (kWidth - kLeft - kRight);
   }
   double Y(double value) const {
-    return kHeight - kBottom - value / most_y_ * (kHeight - kTop - kBottom);
+    return kHeight - kBottom - value / max_y_ * (kHeight - kTop - kBottom);
   }
   std::string DrawLine(const Line& line, const std::string& color) const {
     std::string path;
@@ -105,10 +105,10 @@ class Drawing {
 
   const Panel& panel_;
   const double left_;
-  const double most_y_;
+  const double max_y_;
   const double step_;
-  double least_x_;
-  double most_x_;
+  double min_x_;
+  double max_x_;
 };
 
 }  // namespace

@@ -28,7 +28,7 @@ using Steady = std::chrono::steady_clock;
 
 // The default interval of both heartbeats and usage reports.
 constexpr auto kPeriod = 5s;
-constexpr int kTasksOfAService = 50;
+constexpr int kTasksPerService = 50;
 
 Payload FirstMessage(ClientStream& stream) {
   std::promise<Result<std::optional<Payload>>> answer;
@@ -82,14 +82,14 @@ class Cluster {
   }
 
   void RunTasks(int count) {
-    for (int made = 0; made < count; made += kTasksOfAService) {
+    for (int made = 0; made < count; made += kTasksPerService) {
       pb::CreateServiceRequest create;
       pb::ServiceSpec& spec = *create.mutable_spec();
       spec.mutable_annotations()->set_name("s" + std::to_string(made));
       spec.mutable_task()->mutable_container()->set_image("any");
       spec.mutable_task()->mutable_placement()->add_constraints("node.role==worker");
       spec.mutable_replicated()->set_replicas(
-          static_cast<std::uint64_t>(std::min(kTasksOfAService, count - made)));
+          static_cast<std::uint64_t>(std::min(kTasksPerService, count - made)));
       Call<pb::CreateServiceResponse>(*control_, "Control/CreateService", std::move(create))
           .value();
     }
@@ -132,7 +132,7 @@ class Cluster {
     return bytes;
   }
 
-  api::GetUsageResponse Services() {
+  api::GetUsageResponse GetServiceUsage() {
     api::GetUsageRequest request;
     request.set_services(true);
     return Call<api::GetUsageResponse>(*control_, "/swarmd.v1.Usage/GetUsage", request).value();
@@ -187,9 +187,9 @@ class Cluster {
 void Measure(const char* what, pid_t pid, int seconds) {
   // Let the manager finish the work of the previous step first.
   std::this_thread::sleep_for(2 * kPeriod);
-  const double before = ProcessorSeconds(pid);
+  const double before = CpuSeconds(pid);
   std::this_thread::sleep_for(std::chrono::seconds(seconds));
-  const double used = ProcessorSeconds(pid) - before;
+  const double used = CpuSeconds(pid) - before;
   std::printf("%-24s %5.2f%% of a processor, %.1f MB resident\n", what, used / seconds * 100,
               Megabytes(pid, "VmRSS"));
 }
@@ -212,7 +212,7 @@ int Run(const std::vector<std::string>& arguments) {
   Measure("heartbeats and reports", pid, number(5));
 
   const auto began = Steady::now();
-  const api::GetUsageResponse usage = cluster.Services();
+  const api::GetUsageResponse usage = cluster.GetServiceUsage();
   const std::chrono::duration<double, std::milli> took = Steady::now() - began;
   int measured = 0;
   for (const api::ServiceUsage& service : usage.services()) {

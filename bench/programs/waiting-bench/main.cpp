@@ -52,14 +52,14 @@ class Client : public std::enable_shared_from_this<Client> {
 
  private:
   void Round() {
-    begun_ = Clock::now();
-    if (begun_ >= shared_.end) return;
+    round_start_ = Clock::now();
+    if (round_start_ >= shared_.end) return;
     next_ = 0;
-    Ask();
+    SendRequest();
   }
 
-  void Ask() {
-    asked_ = Clock::now();
+  void SendRequest() {
+    request_start_ = Clock::now();
     request_ = {http::verb::get, targets_[next_], 11};
     request_.set(http::field::host, "docker");
     http::async_write(socket_, request_, [self = shared_from_this()](Error error, std::size_t) {
@@ -67,17 +67,17 @@ class Client : public std::enable_shared_from_this<Client> {
       self->reply_ = std::make_unique<http::response_parser<http::string_body>>();
       self->reply_->body_limit(std::numeric_limits<std::uint64_t>::max());
       http::async_read(self->socket_, self->buffer_, *self->reply_,
-                       [self](Error read, std::size_t) { self->Answered(read); });
+                       [self](Error read, std::size_t) { self->OnReply(read); });
     });
   }
 
-  void Answered(Error error) {
+  void OnReply(Error error) {
     if (error || reply_->get().result() != http::status::ok) return Fail();
     shared_.milliseconds.push_back(
-        std::chrono::duration<double, std::milli>(Clock::now() - asked_).count());
-    if (++next_ < targets_.size()) return Ask();
+        std::chrono::duration<double, std::milli>(Clock::now() - request_start_).count());
+    if (++next_ < targets_.size()) return SendRequest();
     ++shared_.rounds;
-    const auto took = Clock::now() - begun_;
+    const auto took = Clock::now() - round_start_;
     if (took > kPeriod) ++shared_.late;
     Begin(std::max<Clock::duration>(kPeriod - took, Clock::duration::zero()));
   }
@@ -89,14 +89,14 @@ class Client : public std::enable_shared_from_this<Client> {
   Shared& shared_;
   std::vector<std::string> targets_;
   std::size_t next_ = 0;
-  Clock::time_point begun_;
-  Clock::time_point asked_;
+  Clock::time_point round_start_;
+  Clock::time_point request_start_;
   http::request<http::empty_body> request_;
   boost::beast::flat_buffer buffer_;
   std::unique_ptr<http::response_parser<http::string_body>> reply_;
 };
 
-std::vector<std::string> Services(asio::io_context& io, const std::string& path) {
+std::vector<std::string> ListServiceIds(asio::io_context& io, const std::string& path) {
   Socket socket(io);
   socket.connect(asio::local::stream_protocol::endpoint(path));
   http::request<http::empty_body> request(http::verb::get, "/v1.50/services", 11);
@@ -117,7 +117,7 @@ std::vector<std::string> Services(asio::io_context& io, const std::string& path)
 
 int Run(const std::string& path, int clients, int seconds) {
   asio::io_context io;
-  const std::vector<std::string> services = Services(io, path);
+  const std::vector<std::string> services = ListServiceIds(io, path);
   if (services.empty()) {
     std::fprintf(stderr, "waiting-bench: there are no services to wait for\n");
     return 1;

@@ -49,14 +49,14 @@ class World::Runner {
       return true;
     });
   }
-  bool OnItsNode(const Reader& reader, const Task& task) const {
+  bool CanAdvance(const Reader& reader, const Task& task) const {
     if (!assigned_only_) return true;
     if (task.status.state < pb::ASSIGNED) return false;
     const auto node = reader.Get<pb::Node>(task.node_id);
     return node && node->status().state() == pb::NodeStatus::READY;
   }
   std::optional<pb::TaskState> Next(const Reader& reader, const Task& task) const {
-    if (!OnItsNode(reader, task)) return std::nullopt;
+    if (!CanAdvance(reader, task)) return std::nullopt;
     const pb::TaskState state = task.status.state;
     if (IsTerminal(state)) return std::nullopt;
     if (task.desired_state >= pb::SHUTDOWN) return pb::SHUTDOWN;
@@ -70,7 +70,7 @@ class World::Runner {
   // Returns COMPLETE for a job's running task, because such a task ends by itself.
   std::optional<pb::TaskState> End(const Reader& reader, const Task& task) const {
     const bool ends = task.desired_state == pb::COMPLETE && task.status.state == pb::RUNNING;
-    return ends && OnItsNode(reader, task) ? std::optional(pb::COMPLETE) : std::nullopt;
+    return ends && CanAdvance(reader, task) ? std::optional(pb::COMPLETE) : std::nullopt;
   }
   void Advance(const TaskPtr& task) {
     const ViewPtr view = world_.view();

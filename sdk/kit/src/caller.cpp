@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, 3> kRoleNames = {"viewer", "deployer", "a
 
 // Values are encoded, because gRPC metadata allows only printable ASCII, and a common name may
 // contain any bytes.
-void Put(Metadata* metadata, std::string_view key, const std::string& value) {
+void PutEncoded(Metadata* metadata, std::string_view key, const std::string& value) {
   if (!value.empty()) metadata->emplace(key, absl::WebSafeBase64Escape(value));
 }
 
@@ -34,14 +34,14 @@ std::string Decoded(const std::string& value) {
   return absl::WebSafeBase64Unescape(value, &text) ? text : std::string();
 }
 
-std::string Take(const Metadata& metadata, std::string_view key) {
+std::string DecodedValue(const Metadata& metadata, std::string_view key) {
   const auto found = metadata.find(key);
   return found == metadata.end() ? std::string() : Decoded(found->second);
 }
 
 // An unknown name maps to the enum's first value, which has the fewest rights.
 template <class Enum, std::size_t kCount>
-Enum Named(const std::array<std::string_view, kCount>& names, std::string_view name) {
+Enum EnumFromName(const std::array<std::string_view, kCount>& names, std::string_view name) {
   const auto* found = std::find(names.begin(), names.end(), name);
   return static_cast<Enum>(found == names.end() ? 0 : found - names.begin());
 }
@@ -52,10 +52,11 @@ bool HasUnit(const Identity& identity, std::string_view unit) {
 }
 
 Caller NamedCaller(const Metadata& metadata) {
-  Caller caller{Named<Caller::Kind>(kKindNames, Take(metadata, kKindKey)), Take(metadata, kNameKey),
-                Take(metadata, kAddressKey), Take(metadata, kSerialKey)};
+  Caller caller{EnumFromName<Caller::Kind>(kKindNames, DecodedValue(metadata, kKindKey)),
+                DecodedValue(metadata, kNameKey), DecodedValue(metadata, kAddressKey),
+                DecodedValue(metadata, kSerialKey)};
   if (caller.kind == Caller::Kind::kGrant) {
-    caller.role = Named<Role>(kRoleNames, Take(metadata, kRoleKey));
+    caller.role = EnumFromName<Role>(kRoleNames, DecodedValue(metadata, kRoleKey));
     const auto [first, limit] = metadata.equal_range(kStackKey);
     for (auto it = first; it != limit; ++it) caller.stacks.push_back(Decoded(it->second));
   } else if (caller.kind != Caller::Kind::kTask && caller.kind != Caller::Kind::kNobody) {
@@ -135,16 +136,16 @@ void NameCaller(const Caller& caller, Metadata* metadata) {
   std::erase_if(*metadata,
                 [](const auto& entry) { return entry.first.starts_with(kCallerKeyPrefix); });
   if (caller.kind == Caller::Kind::kSocket) return;
-  Put(metadata, kKindKey, std::string(kKindNames.at(static_cast<std::size_t>(caller.kind))));
-  Put(metadata, kNameKey, caller.name);
-  Put(metadata, kAddressKey, caller.address);
+  PutEncoded(metadata, kKindKey, std::string(kKindNames.at(static_cast<std::size_t>(caller.kind))));
+  PutEncoded(metadata, kNameKey, caller.name);
+  PutEncoded(metadata, kAddressKey, caller.address);
   if (caller.restricted() || caller.kind == Caller::Kind::kNobody) {
     metadata->emplace(kRestrictedKey, "true");
   }
   if (caller.kind != Caller::Kind::kGrant) return;
-  Put(metadata, kSerialKey, caller.serial);
-  Put(metadata, kRoleKey, std::string(RoleName(caller.role)));
-  for (const std::string& pattern : caller.stacks) Put(metadata, kStackKey, pattern);
+  PutEncoded(metadata, kSerialKey, caller.serial);
+  PutEncoded(metadata, kRoleKey, std::string(RoleName(caller.role)));
+  for (const std::string& pattern : caller.stacks) PutEncoded(metadata, kStackKey, pattern);
 }
 
 std::shared_ptr<Channel> ChannelAs(std::shared_ptr<Channel> own, const Caller& caller) {

@@ -34,7 +34,7 @@ Stored PartsOf(const Message& object) {
 
 std::string TypeUrlOf(const Message& value) { return "type.googleapis.com/" + value.GetTypeName(); }
 
-std::string CureFor(const std::string& id) {
+std::string UnreadableRecordHint(const std::string& id) {
   return "run the version of the plugin that wrote it, or delete it as an admin with `swarmctl "
          "problem discard " +
          id + "`";
@@ -125,9 +125,9 @@ Result<std::string> UntypedRecords::BytesFor(const Message& value, const Message
   if (!old || !PartsOf(*old).has_value) return bytes;
   const std::unique_ptr<Message> before(value.New());
   if (!Parse(*old, before.get())) {
-    return Status(Code::kDataLoss,
-                  "the record " + PartsOf(*old).annotations.name() +
-                      " cannot be read, and is kept\nhint: " + CureFor(PartsOf(*old).id));
+    return Status(Code::kDataLoss, "the record " + PartsOf(*old).annotations.name() +
+                                       " cannot be read, and is kept\nhint: " +
+                                       UnreadableRecordHint(PartsOf(*old).id));
   }
   std::string unknown;
   if (value.GetReflection()->GetUnknownFields(value).empty())
@@ -211,8 +211,9 @@ CheckFn UntypedRecords::CheckOf(const Message& prototype) const {
                         readable[id] = version;
                       } else {
                         out->push_back({ProblemKey("record", id, "unreadable"), "Record",
-                                        stored.annotations.name(), "cannot be read: " + CureFor(id),
-                                        "", "is no longer a problem"});
+                                        stored.annotations.name(),
+                                        "cannot be read: " + UnreadableRecordHint(id), "",
+                                        "is no longer a problem"});
                       }
                       return true;
                     });

@@ -44,8 +44,8 @@ class ManagerStreamTest : public testing::Test, public ManagerSource {
   ~ManagerStreamTest() override { loop_->Stop(); }
 
   std::shared_ptr<Channel> Select() noexcept override {
-    made_.emplace_back(std::make_shared<Connection>())->loop = loop_.get();
-    return made_.back();
+    connections_.emplace_back(std::make_shared<Connection>())->loop = loop_.get();
+    return connections_.back();
   }
   void Report(const std::shared_ptr<Channel>&, bool good) noexcept override {
     reports_ += good ? "+" : "-";
@@ -56,12 +56,13 @@ class ManagerStreamTest : public testing::Test, public ManagerSource {
     suspect_ = suspect;
   }
   bool ReopensWithin(Duration time) {
-    return world_.Until([this, before = made_.size()] { return made_.size() > before; }, time);
+    return world_.Until(
+        [this, before = connections_.size()] { return connections_.size() > before; }, time);
   }
 
   fakes::World world_;
   std::shared_ptr<Loop> loop_ = world_.runtime().NewLoop("test", LoopKind::kShared);
-  std::vector<std::shared_ptr<Connection>> made_;
+  std::vector<std::shared_ptr<Connection>> connections_;
   std::function<void()> suspect_;
   std::string reports_;
   int received_ = 0;
@@ -72,27 +73,27 @@ class ManagerStreamTest : public testing::Test, public ManagerSource {
 TEST_F(ManagerStreamTest, LeavesASuspectedManagerOnlyIfItIsDead) {
   suspect_();
   EXPECT_FALSE(ReopensWithin(10min));
-  made_[0]->dead = true;
+  connections_[0]->dead = true;
   suspect_();
   ASSERT_TRUE(ReopensWithin(1500ms));
-  EXPECT_TRUE(made_[0]->cancelled);
-  for (const auto& connection : made_) connection->reader(std::optional(Payload()));
+  EXPECT_TRUE(connections_[0]->cancelled);
+  for (const auto& connection : connections_) connection->reader(std::optional(Payload()));
   EXPECT_FALSE(ReopensWithin(1s));
   EXPECT_EQ(received_, 1);
   EXPECT_EQ(reports_, "-+");
 }
 
-TEST_F(ManagerStreamTest, NoticesADeadManagerWithoutAHint) {
-  made_[0]->dead = true;
+TEST_F(ManagerStreamTest, PingsDetectADeadManagerThatIsNotSuspected) {
+  connections_[0]->dead = true;
   EXPECT_TRUE(ReopensWithin(31s));
 }
 
-TEST_F(ManagerStreamTest, AsksALeaderWithoutThePluginRarely) {
+TEST_F(ManagerStreamTest, BacksOffLongerIfTheLeaderLacksThePlugin) {
   for (int i = 0; i < 8; ++i) {
-    made_.back()->reader(Status(Code::kUnimplemented, "unknown service"));
+    connections_.back()->reader(Status(Code::kUnimplemented, "unknown service"));
     ASSERT_TRUE(ReopensWithin(i == 0 ? 2s : 31s));
   }
-  made_.back()->reader(Status(Code::kUnimplemented, "unknown service"));
+  connections_.back()->reader(Status(Code::kUnimplemented, "unknown service"));
   EXPECT_FALSE(ReopensWithin(14s));
   EXPECT_EQ(reports_, "");
   stream_.Detach();

@@ -18,17 +18,17 @@ class ReconcilerTest : public testing::Test {
     return std::exchange(called_, "");
   }
   void End(const std::string& key, const Reconciled& outcome = {}) {
-    open_.extract(key).mapped()(outcome);
+    pending_calls_.extract(key).mapped()(outcome);
   }
 
   fakes::World world_;
   ComponentContext context_{world_.context(), world_.store(), nullptr, "test"};
   std::string called_;
-  std::map<std::string, Reconciler::Done> open_;
+  std::map<std::string, Reconciler::Done> pending_calls_;
   Reconciler reconciler_{
       context_, {"test", {10s, 30s}, 2}, [this](const std::string& key, Reconciler::Done done) {
         called_ += key;
-        EXPECT_TRUE(open_.emplace(key, std::move(done)).second);
+        EXPECT_TRUE(pending_calls_.emplace(key, std::move(done)).second);
       }};
 };
 

@@ -105,7 +105,7 @@ TEST_F(RemoveStackTest, WaitsForDependantsAndForTasksOnNetworksAlsoUnderTheNextL
   EXPECT_EQ(LeftAfter(40), "foreign ");
 }
 
-TEST_F(RemoveStackTest, WaitsNeitherForACircleNorForANodeThatIsDown) {
+TEST_F(RemoveStackTest, WaitsNeitherForADependencyCycleNorForADownNode) {
   ServeDependencies({{"web", "db"}, {"db", "web"}});
   AddStoppingTask("web");
   cluster_.EditNode("n1",
@@ -114,7 +114,7 @@ TEST_F(RemoveStackTest, WaitsNeitherForACircleNorForANodeThatIsDown) {
   EXPECT_EQ(LeftAfter(2), "foreign ");
 }
 
-TEST_F(RemoveStackTest, GoesOnAfterARefusal) {
+TEST_F(RemoveStackTest, RemovesTheOtherObjectsAfterOneRemovalFails) {
   cluster_.Serve<pb::RemoveConfigRequest>(
       "/docker.swarmkit.v1.Control/RemoveConfig",
       [](const auto&, UnaryReply reply) { reply(Status(Code::kInvalidArgument, "in use")); });

@@ -64,7 +64,7 @@ class GrantsTest : public testing::Test {
     return {"stack", "deploy", "-c", files_ / "compose.yaml", stack};
   }
 
-  void ExpectNoNodeAt(const std::string& grant, const std::string& address) const {
+  void ExpectGrantCannotActAsNode(const std::string& grant, const std::string& address) const {
     const auto network = rpc::MakeNetwork({});
     DialOptions options;
     options.server_name = "swarm-manager";
@@ -113,7 +113,7 @@ class FollowerTest : public GrantsTest {
   }
 };
 
-TEST_F(FollowerTest, ADeployerRunsItsStackAndAViewerLooksOn) {
+TEST_F(FollowerTest, ADeployerManagesOnlyItsStackAndAViewerOnlyReads) {
   Grant("anna", {"--role", "viewer"});
   manager_->GoodCtl(Deploy("blog", kStack));
   EXPECT_THAT(Good(As("ci", Deploy("shop", kStack) + Words{"--wait"})),
@@ -230,7 +230,7 @@ TEST_F(FollowerTest, PermissionsAndLimitsChangeWhileTheClusterRuns) {
       60s));
 }
 
-TEST_F(FollowerTest, ARevocationEndsOpenStreamsAndTheFolderForGood) {
+TEST_F(FollowerTest, RevokingEndsOpenStreamsAndInvalidatesTheCredentialsForGood) {
   Good(As("ci", Deploy("shop", kStack) + Words{"--wait"}));
   Process logs(CommandOf("ci", {"service", "logs", "--follow", "shop_web"}), files_ / "logs");
   ASSERT_TRUE(
@@ -242,10 +242,10 @@ TEST_F(FollowerTest, ARevocationEndsOpenStreamsAndTheFolderForGood) {
   manager_->GoodCtl({"access", "grant", "ci", "--role", "admin", "--out", files_ / "new"});
   EXPECT_THAT(Refused(As("ci", {"service", "ls"})), HasSubstr("the grant ci was revoked"));
   EXPECT_THAT(Good(As("new", {"access", "ls"})), HasSubstr("admin"));
-  ExpectNoNodeAt("new", manager_->address());
+  ExpectGrantCannotActAsNode("new", manager_->address());
 }
 
-TEST_F(GrantsTest, TheFolderIsPrivateAndEndsWithItsTimeOrTheRoot) {
+TEST_F(GrantsTest, CredentialsArePrivateAndEndOnExpiryOrRootRotation) {
   ASSERT_TRUE(cluster_.StartNode("m"));
   manager_ = &cluster_["m"];
   Grant("anna", {"--role", "viewer"});
@@ -301,7 +301,7 @@ TEST_F(GrantsTest, TheFolderIsPrivateAndEndsWithItsTimeOrTheRoot) {
   EXPECT_TRUE(Eventually([&] { return As("later", {"node", "ls"}).code == 0; }, 60s));
 }
 
-TEST_F(GrantsTest, TheyAreUsedMadeAndRevokedInSafeMode) {
+TEST_F(GrantsTest, GrantsAreUsedCreatedAndRevokedInSafeMode) {
   ASSERT_TRUE(cluster_.StartNode("m"));
   manager_ = &cluster_["m"];
   Grant("ci", {"--role", "deployer", "--stack", "shop"});
@@ -320,7 +320,7 @@ TEST_F(GrantsTest, TheyAreUsedMadeAndRevokedInSafeMode) {
   EXPECT_THAT(Refused(As("ci", {"service", "ls"})), HasSubstr("the grant ci was revoked"));
 }
 
-TEST_F(GrantsTest, WithoutTheRootsKeyThereAreNone) {
+TEST_F(GrantsTest, NoGrantIsIssuedWithoutTheRootCaKey) {
   MintedManager minted("127.0.0.1:" + std::to_string(FreePort()),
                        MintedManager::RootKey::kElsewhere);
   ASSERT_TRUE(minted.manager().Start({"--executor", "process"})) << minted.manager().log();
@@ -351,7 +351,7 @@ TEST_F(GrantsTest, RightsHoldWhileADockerEngineLeads) {
       HasSubstr("mount:/"));
   Good(As("ci", {"stack", "rm", "shop"}));
 
-  ExpectNoNodeAt("ci", engine.address());
+  ExpectGrantCannotActAsNode("ci", engine.address());
   EXPECT_THAT(
       Refused(Execute({BuildDirectory() + "/bin/swarmctl", "-s", "tcp://" + engine.address(),
                        "--credentials", files_ / "ci", "service", "ls"})),

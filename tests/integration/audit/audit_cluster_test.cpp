@@ -99,7 +99,7 @@ TEST(AuditClusterTest, ADeployerSeesItsStacksOnlyAndItsRefusalsAreRecorded) {
               ContainsRegex("CreateGrant ci ok\n(.*\n)*.*RevokeGrant ci ok\n"));
 }
 
-TEST(AuditClusterTest, OnAFullDiskCallsGoOnAndTheLossIsTold) {
+TEST(AuditClusterTest, OnAFullDiskCallsSucceedAndLostRecordsAreReported) {
   if (const auto reason = TestCluster::NoHosts()) GTEST_SKIP() << *reason;
   const TemporaryFolder folder;
   const std::string disk = folder / "disk";

@@ -140,7 +140,7 @@ TEST_F(BackupTest, AMachineOfAnotherNameIsANewNodeAndWorkersFollowItsAddress) {
   EXPECT_TRUE(Eventually([&] { return manager.GoodCtl({"node", "ls", "-q"}) == nodes; }));
 }
 
-TEST_F(BackupTest, WithVersion3IdAndLabelsGoWithTheStateFolder) {
+TEST_F(BackupTest, WithVersion3ANodeKeepsIdAndLabelsOnlyWithItsStateFolder) {
   cluster_.defaults().version3 = true;
   ASSERT_TRUE(cluster_.StartNode("m1"));
   TestNode& manager = cluster_["m1"];
@@ -160,7 +160,7 @@ TEST_F(BackupTest, WithVersion3IdAndLabelsGoWithTheStateFolder) {
   manager.GoodCtl({"node", "remove", "--force", "m1-lost"});
 }
 
-TEST_F(BackupTest, TheKeptKeyOpensTheBackupAlsoThroughAPipe) {
+TEST_F(BackupTest, AMovedKeyFileStillOpensTheBackupAlsoThroughAPipe) {
   ASSERT_TRUE(cluster_.StartNode("m1", "manager", {"--restore", ""}));
   TestNode& manager = cluster_["m1"];
   EXPECT_THAT(manager.log(), HasSubstr("--restore is ignored"));
@@ -225,7 +225,7 @@ TEST_F(BackupTest, TheHintsForDamagedFilesLeadBackToTheCluster) {
   }
 }
 
-TEST_F(BackupTest, AFullDiskCostsNeitherTheEarlierBackupNorTheNodesData) {
+TEST_F(BackupTest, AFullDiskDestroysNeitherTheEarlierBackupNorTheNodesData) {
   if (Execute({"unshare", "--mount", "true"}).code != 0) GTEST_SKIP() << "mounting needs root";
   const std::string folder = cluster_.folder() / "disk";
   SmallDisk disk(folder, "200m");

@@ -25,14 +25,14 @@ class FormerManagerTest : public testing::Test {
     ASSERT_TRUE(restored.Start({"--restore", file, "--hostname", name}));
   }
   TestNode& former() { return cluster_["m1"]; }
-  bool Return() { return former().Start({"--join-addr", cluster_["m2"].address()}); }
+  bool RejoinFormerManager() { return former().Start({"--join-addr", cluster_["m2"].address()}); }
 
   TestCluster cluster_;
 };
 
 TEST_F(FormerManagerTest, JoinsAtAnAddressThatItHasNeverKnown) {
   ASSERT_NO_FATAL_FAILURE(RestoreAs("m2", "consensus: {use: raft}"));
-  ASSERT_TRUE(Return());
+  ASSERT_TRUE(RejoinFormerManager());
   EXPECT_TRUE(ManagerIs(cluster_["m2"], "m1", "REACHABLE"));
   EXPECT_TRUE(std::filesystem::exists(former().state() + "/replaced/log-1/raft"));
 }
@@ -41,14 +41,14 @@ TEST_F(FormerManagerTest, DoesNotStartIfAnotherMachineHasItsId) {
   ASSERT_NO_FATAL_FAILURE(RestoreAs("m1", "consensus: {use: raft}"));
   EXPECT_THAT(cluster_["m2"].log(),
               testing::HasSubstr("Never start that manager from its old disk"));
-  EXPECT_FALSE(Return());
+  EXPECT_FALSE(RejoinFormerManager());
   EXPECT_THAT(former().log(), testing::HasSubstr("has replaced node"));
 }
 
 TEST_F(FormerManagerTest, DoesNotStartIfAnotherMachineHasItsIdInEtcd) {
   const EtcdServers etcd;
   ASSERT_NO_FATAL_FAILURE(RestoreAs("m1", etcd.Consensus()));
-  EXPECT_FALSE(Return());
+  EXPECT_FALSE(RejoinFormerManager());
   EXPECT_THAT(former().log(), testing::HasSubstr("has replaced node"));
   cluster_.KillNodes();
 }

@@ -16,7 +16,7 @@ using testing::HasSubstr;
 class ComebackTest : public testing::Test {
  protected:
   // Starts the managers m1, m2 and so on, and creates a service that must survive the test.
-  bool Managers(int count) {
+  bool StartManagers(int count) {
     for (int i = 1; i <= count; ++i) {
       if (!group_.StartNode("m" + std::to_string(i))) return false;
     }
@@ -35,7 +35,7 @@ class ComebackTest : public testing::Test {
         },
         60s);
   }
-  bool Has(const std::string& through, const std::string& service) {
+  bool ListsService(const std::string& through, const std::string& service) {
     return Eventually([&] {
       return group_[through].Ctl({"service", "ls"}).out.find(service) != std::string::npos;
     });
@@ -63,7 +63,7 @@ class ComebackTest : public testing::Test {
     }
   }
   // Makes the node run with a clock that is `days` days ahead.
-  void Shift(const std::string& name, int days) {
+  void ShiftClock(const std::string& name, int days) {
     group_[name].RunThrough({"env", "LD_PRELOAD=" + BuildDirectory() + "/tests/libshifted_clock.so",
                              "SWARM_TEST_CLOCK_SHIFT=" + std::to_string(days * 86400)});
   }
@@ -71,33 +71,33 @@ class ComebackTest : public testing::Test {
   TestCluster group_{{.executor = "{use: sim, default: true}", .ctl_timeout = "20s"}, AtEnd::kKill};
 };
 
-TEST_F(ComebackTest, APowerCutAndTheManagerThatAllJoinedThroughIsGone) {
-  ASSERT_TRUE(Managers(3)) << group_.Logs();
+TEST_F(ComebackTest, RecoversFromAPowerCutWithoutTheFirstManager) {
+  ASSERT_TRUE(StartManagers(3)) << group_.Logs();
   ASSERT_TRUE(group_.StartNode("w1", "worker")) << group_.Logs();
   ASSERT_TRUE(IsReady("m1", "w1"));
   for (const char* name : {"m1", "m2", "m3", "w1"}) group_[name].Kill();
   ASSERT_TRUE(group_.StartAsEntered({"m2", "m3", "w1"})) << group_.Logs();
-  EXPECT_TRUE(Has("m2", "kept"));
+  EXPECT_TRUE(ListsService("m2", "kept"));
   EXPECT_TRUE(IsReady("m3", "w1")) << group_.Logs();
 }
 
-TEST_F(ComebackTest, AManagerWhoseClockWasAheadOnceStartsWithTheRightOne) {
-  ASSERT_TRUE(Managers(1)) << group_.Logs();
+TEST_F(ComebackTest, AManagerStartsAfterItsFastClockIsCorrected) {
+  ASSERT_TRUE(StartManagers(1)) << group_.Logs();
   for (const int days : {100, 0}) {
     group_["m1"].Kill();
-    Shift("m1", days);
+    ShiftClock("m1", days);
     ASSERT_TRUE(group_["m1"].Start()) << group_["m1"].log();
   }
-  EXPECT_TRUE(Has("m1", "kept"));
+  EXPECT_TRUE(ListsService("m1", "kept"));
 }
 
-TEST_F(ComebackTest, ForceLeftInPlaceThrowsNobodyOutLater) {
-  ASSERT_TRUE(Managers(2)) << group_.Logs();
+TEST_F(ComebackTest, ALeftoverForceNewClusterFlagEvictsNoManagers) {
+  ASSERT_TRUE(StartManagers(2)) << group_.Logs();
   group_["m2"].Kill();
   group_["m1"].Kill();
   const std::vector<std::string> force = {"--force-new-cluster"};
   ASSERT_TRUE(group_["m1"].Start(force)) << group_["m1"].log();
-  ASSERT_TRUE(Has("m1", "kept"));
+  ASSERT_TRUE(ListsService("m1", "kept"));
   EXPECT_EQ(NodeColumn(group_["m1"], "m2", "ManagerStatus"), "UNKNOWN")
       << "m2 still has the manager role, but is no longer in the Raft group";
   for (const char* name : {"m3", "m4"}) {
@@ -108,12 +108,12 @@ TEST_F(ComebackTest, ForceLeftInPlaceThrowsNobodyOutLater) {
   ASSERT_TRUE(Create("m3", "precious")) << group_.Logs();
   ASSERT_TRUE(group_["m1"].Start(force)) << group_["m1"].log();
   EXPECT_THAT(group_["m1"].log(), HasSubstr("carried out by an earlier start and is ignored"));
-  EXPECT_TRUE(Has("m1", "precious"));
+  EXPECT_TRUE(ListsService("m1", "precious"));
   EXPECT_TRUE(ManagerIs(group_["m4"], "m1", "REACHABLE")) << group_.Logs();
 }
 
 TEST_F(ComebackTest, AManagerOnAnotherPortIsFoundThere) {
-  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  ASSERT_TRUE(StartManagers(1)) << group_.Logs();
   // First change the address while the manager is alone, before other managers join.
   ASSERT_TRUE(group_["m1"].Stop());
   group_["m1"].ListenOn(FreeAddress());
@@ -125,21 +125,21 @@ TEST_F(ComebackTest, AManagerOnAnotherPortIsFoundThere) {
   group_["m2"].ListenOn(FreeAddress());
   ASSERT_TRUE(group_["m2"].Start()) << group_.Logs();
   EXPECT_TRUE(ManagerIs(group_["m1"], "m2", "REACHABLE")) << group_.Logs();
-  EXPECT_TRUE(Has("m2", "kept"));
+  EXPECT_TRUE(ListsService("m2", "kept"));
   // The moved manager counts for the quorum: the group works without m3, which never moved.
   group_["m3"].Kill();
   EXPECT_TRUE(Create("m2", "later")) << group_.Logs();
 }
 
-TEST_F(ComebackTest, AfterAnOutageLongerThanCertificatesLive) {
-  ASSERT_TRUE(Managers(3)) << group_.Logs();
+TEST_F(ComebackTest, RecoversAfterAllCertificatesHaveExpired) {
+  ASSERT_TRUE(StartManagers(3)) << group_.Logs();
   ASSERT_TRUE(group_.StartNode("w1", "worker")) << group_.Logs();
   for (const char* name : {"m1", "m2", "m3", "w1"}) {
     group_[name].Kill();
-    Shift(name, 100);
+    ShiftClock(name, 100);
   }
   ASSERT_TRUE(group_.StartAsEntered({"m1", "m2", "m3"})) << group_.Logs();
-  EXPECT_TRUE(Has("m1", "kept"));
+  EXPECT_TRUE(ListsService("m1", "kept"));
   for (const char* name : {"m1", "m2", "m3"}) EXPECT_TRUE(IsReady("m1", name)) << group_.Logs();
   // The worker can join again, because its flags still have the join token.
   ASSERT_TRUE(group_.StartAsEntered({"w1"})) << group_["w1"].log();
@@ -147,8 +147,8 @@ TEST_F(ComebackTest, AfterAnOutageLongerThanCertificatesLive) {
 }
 
 // Follows the advice in the error messages exactly.
-TEST_F(ComebackTest, AStateFolderOfAnotherSwarmJoinsAsItIsToldTo) {
-  ASSERT_TRUE(Managers(1)) << group_.Logs();
+TEST_F(ComebackTest, ANodeFromAnotherClusterJoinsByFollowingTheHints) {
+  ASSERT_TRUE(StartManagers(1)) << group_.Logs();
   TestCluster other({.executor = "{use: sim, default: true}", .ctl_timeout = "20s"}, AtEnd::kKill);
   ASSERT_TRUE(other.StartNode("stray")) << other.Logs();
   const std::vector<std::string> join = {"--join-addr", group_["m1"].address(), "--join-token",
@@ -164,26 +164,27 @@ TEST_F(ComebackTest, AStateFolderOfAnotherSwarmJoinsAsItIsToldTo) {
   other["stray"].process().Wait();
   EXPECT_THAT(other["stray"].log(),
               HasSubstr("remove both " + state + "/certificates and " + state + "/raft"));
-  EXPECT_TRUE(Has("m1", "kept")) << "a node that cannot open its log must not join the group";
+  EXPECT_TRUE(ListsService("m1", "kept"))
+      << "a node that cannot open its log must not join the group";
   std::filesystem::remove_all(state + "/raft");
   ASSERT_TRUE(other["stray"].Start(join)) << other.Logs();
   EXPECT_TRUE(ManagerIs(group_["m1"], "stray", "REACHABLE")) << other.Logs();
 }
 
 // A lone manager recovers fully if one of these files is missing.
-TEST_F(ComebackTest, WithoutItsRootOrItsCertificate) {
-  ASSERT_TRUE(Managers(1)) << group_.Logs();
+TEST_F(ComebackTest, RecoversWithoutTheRootOrNodeCertificateFile) {
+  ASSERT_TRUE(StartManagers(1)) << group_.Logs();
   for (const char* file : {"certificates/swarm-root-ca.crt", "certificates/swarm-node.crt"}) {
     ASSERT_TRUE(group_["m1"].Stop());
     Remove("m1", {file});
     ASSERT_TRUE(group_["m1"].Start()) << file << group_["m1"].log();
-    EXPECT_TRUE(Has("m1", "kept")) << file;
+    EXPECT_TRUE(ListsService("m1", "kept")) << file;
   }
 }
 
 // The list of managers in state.json names only this node. The node must not try to join itself.
 TEST_F(ComebackTest, WithoutCertificatesAndLogItBeginsANewCluster) {
-  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  ASSERT_TRUE(StartManagers(1)) << group_.Logs();
   ASSERT_TRUE(group_["m1"].Stop());
   Remove("m1", {"certificates", "raft"});
   ASSERT_TRUE(std::filesystem::exists(group_["m1"].state() + "/state.json"));
@@ -193,7 +194,7 @@ TEST_F(ComebackTest, WithoutCertificatesAndLogItBeginsANewCluster) {
 }
 
 TEST_F(ComebackTest, ARemovedWorkerIsToldHowToJoinAgain) {
-  ASSERT_TRUE(Managers(1)) << group_.Logs();
+  ASSERT_TRUE(StartManagers(1)) << group_.Logs();
   ASSERT_TRUE(group_.StartNode("w1", "worker")) << group_.Logs();
   ASSERT_TRUE(IsReady("m1", "w1"));
   EXPECT_THAT(group_["w1"].Ctl({"node", "ls"}).err, HasSubstr("this node is not a manager"));

@@ -151,14 +151,14 @@ class DamagedStateTest : public testing::Test {
     }
   }
   // Returns what the last start has logged.
-  std::string Said() const { return manager_.log().substr(log_before_); }
-  std::string Refused(const std::vector<std::string>& arguments = {}) {
-    EXPECT_FALSE(Start("0", arguments)) << Said();
-    return Reason();
+  std::string LastStartLog() const { return manager_.log().substr(log_before_); }
+  std::string StartAndExpectError(const std::vector<std::string>& arguments = {}) {
+    EXPECT_FALSE(Start("0", arguments)) << LastStartLog();
+    return ExitError();
   }
-  std::string Reason() {
-    EXPECT_EQ(manager_.process().Wait(), 1) << Said();
-    const std::string said = Said();
+  std::string ExitError() {
+    EXPECT_EQ(manager_.process().Wait(), 1) << LastStartLog();
+    const std::string said = LastStartLog();
     return said.substr(std::min(said.find("Error: "), said.size()));
   }
 
@@ -166,10 +166,10 @@ class DamagedStateTest : public testing::Test {
   // configs, or exit with a hint.
   bool StartsWithAllOrRefuses() {
     if (!Start()) {
-      EXPECT_THAT(Reason(), AllOf(HasSubstr(state_), HasSubstr("\nhint: ")));
+      EXPECT_THAT(ExitError(), AllOf(HasSubstr(state_), HasSubstr("\nhint: ")));
       return false;
     }
-    EXPECT_EQ(CountConfigs(), kConfigs) << Said();
+    EXPECT_EQ(CountConfigs(), kConfigs) << LastStartLog();
     Stop();
     return true;
   }
@@ -273,52 +273,52 @@ TEST_F(DamagedStateTest, AManagerWithoutItsLogBeginsNoNewCluster) {
     SCOPED_TRACE(lost.front() + " to " + lost.back());
     RestoreFiles(state_, files_);
     for (const std::string& path : lost) ASSERT_GT(fs::remove_all(path), 0U);
-    reason = Refused();
+    reason = StartAndExpectError();
     EXPECT_THAT(reason, AllOf(HasSubstr(state_ + "/raft"), HasSubstr("from a backup")));
-    EXPECT_THAT(Refused({"--force-new-cluster"}), HasSubstr("from a backup"));
+    EXPECT_THAT(StartAndExpectError({"--force-new-cluster"}), HasSubstr("from a backup"));
   }
   EXPECT_THAT(reason, HasSubstr("empty cluster instead, remove certificates, raft and state.json"));
   RemoveMembership(manager_);
-  ASSERT_TRUE(Start()) << Said();
+  ASSERT_TRUE(Start()) << LastStartLog();
   EXPECT_EQ(CountConfigs(), 0);
   Stop();
   RestoreFiles(state_, files_);
-  ASSERT_TRUE(Start("0", {"--force-new-cluster"})) << Said();
+  ASSERT_TRUE(Start("0", {"--force-new-cluster"})) << LastStartLog();
   EXPECT_EQ(CountConfigs(), kConfigs);
 }
 
-TEST_F(DamagedStateTest, TheOnlyManagerGoesOnWithWhatPrecedesTheDamageOnceItIsTold) {
+TEST_F(DamagedStateTest, AcceptDataLossKeepsTheEntriesBeforeTheDamage) {
   const std::string& path = segments_[segments_.size() - 2];
   const std::string damaged = WithZeroedSector(files_.at(path), 60 * kSector);
   WriteText(path, damaged);
   const std::string request = state_ + "/raft/accept-data-loss";
-  EXPECT_THAT(Refused({"--force-new-cluster"}),
+  EXPECT_THAT(StartAndExpectError({"--force-new-cluster"}),
               AllOf(HasSubstr(path), HasSubstr("create the empty file " + request +
                                                " and start once with --force-new-cluster")));
   WriteText(request, "");
-  EXPECT_THAT(Refused(), HasSubstr(path));
+  EXPECT_THAT(StartAndExpectError(), HasSubstr(path));
 
-  ASSERT_TRUE(Start("0", {"--force-new-cluster"})) << Said();
-  EXPECT_THAT(Said(), HasSubstr("the changes that follow the damage are dropped"));
+  ASSERT_TRUE(Start("0", {"--force-new-cluster"})) << LastStartLog();
+  EXPECT_THAT(LastStartLog(), HasSubstr("the changes that follow the damage are dropped"));
   EXPECT_EQ(ReadText(log_ + ".broken" + path.substr(log_.size())), damaged);
   EXPECT_FALSE(fs::exists(request));
   const int kept = CountConfigs();
   EXPECT_THAT(kept, AllOf(testing::Gt(16), testing::Lt(40)));
   ASSERT_NO_FATAL_FAILURE(CreateConfigs(100, 101, 1));
   Stop();
-  ASSERT_TRUE(Start()) << Said();
+  ASSERT_TRUE(Start()) << LastStartLog();
   EXPECT_EQ(CountConfigs(), kept + 1);
 }
 
-TEST_F(DamagedStateTest, WithoutLogFilesTheSnapshotIsWhatPrecedesTheDamage) {
+TEST_F(DamagedStateTest, AcceptDataLossWithoutLogFilesKeepsTheSnapshot) {
   const std::string request = state_ + "/raft/accept-data-loss";
   fs::remove(PathsEndingWith(files_, ".snap").front());
   WriteText(request, "");
-  EXPECT_THAT(Refused({"--force-new-cluster"}), HasSubstr("its beginning is lost"));
+  EXPECT_THAT(StartAndExpectError({"--force-new-cluster"}), HasSubstr("its beginning is lost"));
   RestoreFiles(state_, files_);
   fs::remove_all(log_);
   WriteText(request, "");
-  ASSERT_TRUE(Start("0", {"--force-new-cluster"})) << Said();
+  ASSERT_TRUE(Start("0", {"--force-new-cluster"})) << LastStartLog();
   EXPECT_THAT(CountConfigs(), AllOf(testing::Gt(0), testing::Le(16)));
 }
 
@@ -328,7 +328,7 @@ std::string QuotedAfter(const std::string& text, const std::string& before) {
   return text.substr(begin, text.find('`', begin) - begin);
 }
 
-TEST(DamagedGroupTest, OneOfThreeManagersIsReplacedAsItsRefusalSays) {
+TEST(DamagedGroupTest, OneOfThreeManagersIsReplacedByFollowingItsError) {
   TestCluster group({.executor = "{use: sim, default: true}", .ctl_timeout = "20s"}, AtEnd::kKill);
   for (const char* name : {"m1", "m2", "m3"}) {
     ASSERT_TRUE(group.StartNode(name)) << group.Logs();

@@ -34,7 +34,7 @@ class OpenCalls : public std::enable_shared_from_this<OpenCalls> {
     }
     ReadToEnd(stream, method.name);
   }
-  Words With(std::string_view outcome) {
+  Words MethodsWithOutcome(std::string_view outcome) {
     const std::lock_guard lock(mutex_);
     Words out;
     for (const auto& [method, its] : outcomes_) {
@@ -43,8 +43,8 @@ class OpenCalls : public std::enable_shared_from_this<OpenCalls> {
     return out;
   }
   void ExpectEnds() {
-    EXPECT_TRUE(Eventually([this] { return With(kOpen).empty(); }, kElection))
-        << testing::PrintToString(With(kOpen));
+    EXPECT_TRUE(Eventually([this] { return MethodsWithOutcome(kOpen).empty(); }, kElection))
+        << testing::PrintToString(MethodsWithOutcome(kOpen));
   }
 
   static constexpr char kOpen[] = "open";
@@ -96,7 +96,7 @@ class EveryMethodTest : public testing::Test {
     auto streams = CallAll(at, [](const rpc::Method& method) { return !method.unary(); });
     // The reads use the same connection, so once they end, the manager has received the streams.
     CallAll(at, IsRead)->ExpectEnds();
-    EXPECT_THAT(streams->With(OpenCalls::kOpen), testing::Not(testing::IsEmpty()));
+    EXPECT_THAT(streams->MethodsWithOutcome(OpenCalls::kOpen), testing::Not(testing::IsEmpty()));
     return streams;
   }
 
@@ -120,7 +120,7 @@ TEST_F(EveryMethodTest, ALeaderThatIsCutOffAnswersNoRead) {
   ASSERT_NE(leader, nullptr);
   const auto before = CallAll(*leader, IsRead);
   before->ExpectEnds();
-  EXPECT_GE(before->With(CodeName(Code::kOk)).size(), 20U);
+  EXPECT_GE(before->MethodsWithOutcome(CodeName(Code::kOk)).size(), 20U);
   for (TestNode* follower : followers_) kill(follower->process().pid(), SIGSTOP);
   for (TestNode* follower : followers_) {
     siginfo_t stopped{};
@@ -131,10 +131,10 @@ TEST_F(EveryMethodTest, ALeaderThatIsCutOffAnswersNoRead) {
   const auto after = CallAll(*leader, IsRead, options);
   after->ExpectEnds();
   for (const Code stale : {Code::kOk, Code::kNotFound, Code::kFailedPrecondition})
-    EXPECT_THAT(after->With(CodeName(stale)), testing::IsEmpty());
+    EXPECT_THAT(after->MethodsWithOutcome(CodeName(stale)), testing::IsEmpty());
 }
 
-TEST_F(EveryMethodTest, NoStreamOutlivesALeaderThatFallsSilent) {
+TEST_F(EveryMethodTest, NoStreamOutlivesALeaderThatIsFrozen) {
   TestNode* leader = Leader();
   ASSERT_NE(leader, nullptr);
   const auto streams = OpenStreams(*followers_[0]);
@@ -142,7 +142,7 @@ TEST_F(EveryMethodTest, NoStreamOutlivesALeaderThatFallsSilent) {
   const auto reads = CallAll(*followers_[0], IsRead);
   streams->ExpectEnds();
   reads->ExpectEnds();
-  EXPECT_THAT(reads->With(CodeName(Code::kUnavailable)), testing::IsEmpty());
+  EXPECT_THAT(reads->MethodsWithOutcome(CodeName(Code::kUnavailable)), testing::IsEmpty());
 }
 
 TEST_F(EveryMethodTest, NoStreamOutlivesALeaderThatIsDemoted) {

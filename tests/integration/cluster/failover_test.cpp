@@ -31,10 +31,10 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 
-constexpr char kSuspicion[] = "The leader refuses connections";
-constexpr char kHandedOver[] = "another manager is now the leader";
+constexpr char kLeaderRefusesLog[] = "The leader refuses connections";
+constexpr char kHandedOverLog[] = "another manager is now the leader";
 // The timeout is so long that a busy machine causes no election.
-constexpr char kPatientRaft[] = "consensus: {use: raft, election_timeout: 10s}";
+constexpr char kSlowElectionRaft[] = "consensus: {use: raft, election_timeout: 10s}";
 
 template <class Response, class Request>
 Result<std::shared_ptr<const Response>> Ask(Channel& channel, const std::string& method,
@@ -137,7 +137,7 @@ class FailoverTest : public testing::Test {
     return Eventually([&] { return member.log().find(text) != std::string::npos; }, 120s);
   }
 
-  bool Form(const std::string& consensus, Host host = Host::kLoopback) {
+  bool StartThreeManagers(const std::string& consensus, Host host = Host::kLoopback) {
     cluster_.defaults() = {
         .host = host, .executor = "{use: sim, default: true}", .plugins = {consensus}};
     for (const char* name : {"m1", "m2", "m3"}) {
@@ -145,13 +145,13 @@ class FailoverTest : public testing::Test {
     }
     const auto fast = [](const Member* member) { return Logs(*member, "timing=fast"); };
     return cluster_.AwaitManagers(3) &&
-           (consensus != kPatientRaft || std::ranges::all_of(cluster_.members(), fast));
+           (consensus != kSlowElectionRaft || std::ranges::all_of(cluster_.members(), fast));
   }
 
-  void CallThrough(const Member& manager, bool until_failure = false) {
+  void StartCallers(const Member& manager, bool until_failure = false) {
     for (const Api api : {Api::kControl, Api::kDocker}) {
       for (const Work work : {Work::kReads, Work::kWrites}) {
-        callers_.emplace_back(*network_, manager, api, work, "c" + std::to_string(++names_),
+        callers_.emplace_back(*network_, manager, api, work, "c" + std::to_string(++caller_count_),
                               until_failure);
       }
     }
@@ -191,7 +191,7 @@ class FailoverTest : public testing::Test {
     Member* leader = cluster_.Leader();
     ASSERT_NE(leader, nullptr);
     for (const Member* member : cluster_.members()) {
-      if (member != leader) CallThrough(*member);
+      if (member != leader) StartCallers(*member);
     }
     ASSERT_TRUE(AwaitCalls());
     leader->Kill();
@@ -212,7 +212,7 @@ class FailoverTest : public testing::Test {
   void StopLeader() {
     Member* leader = cluster_.Leader();
     ASSERT_NE(leader, nullptr);
-    for (const Member* member : cluster_.members()) CallThrough(*member, member == leader);
+    for (const Member* member : cluster_.members()) StartCallers(*member, member == leader);
     ASSERT_TRUE(AwaitCalls());
     const std::size_t logged = leader->log().size();
     ASSERT_TRUE(leader->Stop());
@@ -222,7 +222,7 @@ class FailoverTest : public testing::Test {
       if (&caller.manager() != leader) {
         EXPECT_THAT(caller.errors(), IsEmpty()) << "through " << caller.manager().name();
       } else if (!caller.errors().empty()) {
-        EXPECT_NE(caller.log_at_failure().find(kHandedOver, logged), std::string::npos)
+        EXPECT_NE(caller.log_at_failure().find(kHandedOverLog, logged), std::string::npos)
             << caller.errors().front();
       }
     }
@@ -236,26 +236,26 @@ class FailoverTest : public testing::Test {
   const std::unique_ptr<Network> network_ = rpc::MakeNetwork({});
   std::list<Caller> callers_;
   std::set<std::string> acknowledged_;
-  int names_ = 0;
+  int caller_count_ = 0;
 };
 
 TEST_F(FailoverTest, FollowersNoticeAKilledLeaderAndCallsWaitForTheNext) {
-  ASSERT_TRUE(Form(kPatientRaft));
+  ASSERT_TRUE(StartThreeManagers(kSlowElectionRaft));
   ASSERT_NO_FATAL_FAILURE(KillLeader());
   for (Member* member : cluster_.members()) {
     if (!member->running()) continue;
-    EXPECT_THAT(member->log(), HasSubstr(kSuspicion)) << member->name();
+    EXPECT_THAT(member->log(), HasSubstr(kLeaderRefusesLog)) << member->name();
   }
 }
 
 TEST_F(FailoverTest, NoCallFailsWhenLeadersAreRestarted) {
-  ASSERT_TRUE(Form(kPatientRaft));
+  ASSERT_TRUE(StartThreeManagers(kSlowElectionRaft));
   for (int round = 0; round < 3; ++round) ASSERT_NO_FATAL_FAILURE(StopLeader());
 }
 
 TEST_F(FailoverTest, WithEtcdNoCallFailsAtARestartAndCallsWaitAfterAKill) {
   etcd_ = std::make_unique<EtcdServers>();
-  ASSERT_TRUE(Form(etcd_->Consensus("lease_ttl: 5s")));
+  ASSERT_TRUE(StartThreeManagers(etcd_->Consensus("lease_ttl: 5s")));
   ASSERT_NO_FATAL_FAILURE(StopLeader());
   ASSERT_NO_FATAL_FAILURE(KillLeader());
 }
@@ -263,7 +263,7 @@ TEST_F(FailoverTest, WithEtcdNoCallFailsAtARestartAndCallsWaitAfterAKill) {
 TEST_F(FailoverTest, AFollowerWhoseConnectionsAreRefusedDeposesNobody) {
   if (const auto why = TestCluster::NoHosts()) GTEST_SKIP() << *why;
   cluster_.MakeLan(3);
-  ASSERT_TRUE(Form(kPatientRaft, Host::kLan));
+  ASSERT_TRUE(StartThreeManagers(kSlowElectionRaft, Host::kLan));
   TestNode& leader = cluster_["m1"];
   TestNode& follower = cluster_["m3"];
   follower.Kill();
@@ -271,9 +271,9 @@ TEST_F(FailoverTest, AFollowerWhoseConnectionsAreRefusedDeposesNobody) {
         "nft 'add table ip t; add chain ip t c { type filter hook output priority 0; }; "
         "add rule ip t c ip daddr " +
             leader.ip() + " tcp flags == syn reject with tcp reset'");
-  CallThrough(cluster_["m2"]);
+  StartCallers(cluster_["m2"]);
   auto started = std::async(std::launch::async, [&] { return follower.Start(); });
-  EXPECT_TRUE(Logs(follower, kSuspicion));
+  EXPECT_TRUE(Logs(follower, kLeaderRefusesLog));
   EXPECT_TRUE(AwaitCalls());
   Shell(follower.OnItsHost(), "nft delete table ip t");
   ASSERT_TRUE(started.get());
@@ -294,11 +294,11 @@ TEST_F(FailoverTest, ALeaderHandsOverInAGroupWithADockerEngine) {
   ASSERT_TRUE(cluster_.AwaitManagers(3));
   TestNode& leader = cluster_["m1"];
   ASSERT_EQ(cluster_.Leader(), &leader);
-  CallThrough(cluster_["m2"]);
-  CallThrough(engine);
+  StartCallers(cluster_["m2"]);
+  StartCallers(engine);
   ASSERT_TRUE(AwaitCalls());
   ASSERT_TRUE(leader.Stop());
-  EXPECT_THAT(leader.log(), HasSubstr(kHandedOver));
+  EXPECT_THAT(leader.log(), HasSubstr(kHandedOverLog));
   ASSERT_TRUE(AwaitCalls());
   EXPECT_THAT(Unacknowledged(cluster_["m2"]), IsEmpty());
   for (const Caller& caller : callers_) {

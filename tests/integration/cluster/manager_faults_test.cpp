@@ -82,7 +82,7 @@ class ManagerFaultsTest : public testing::Test {
   }
   bool Form() {
     std::string token;
-    if (!Node(0).Found()) return false;
+    if (!Node(0).CreateCluster()) return false;
     if (!Eventually([&] { return !(token = JoinToken(Node(0), "manager")).empty(); })) return false;
     for (int at = 1; at < kManagers; ++at) {
       if (!Node(at).Join(Node(0).address(), token)) return false;

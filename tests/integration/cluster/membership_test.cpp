@@ -49,7 +49,9 @@ class LocalNode : public TestNode {
     const std::string address = WordAfter(text, "swarmctl join ");
     return {"join", address, WordAfter(text, "swarmctl join " + address + " ")};
   }
-  bool IsOutside() { return Error({"node", "ls"}).find("`swarmctl init`") != std::string::npos; }
+  bool IsInNoCluster() {
+    return Error({"node", "ls"}).find("`swarmctl init`") != std::string::npos;
+  }
 
   static std::string WordAfter(const std::string& text, const std::string& start) {
     const std::size_t at = text.find(start);
@@ -65,7 +67,7 @@ std::string KeyIn(const std::string& output) {
   return "SWMKEY-" + LocalNode::WordAfter(output, "SWMKEY-");
 }
 
-TEST(MembershipTest, ANewNodeWaitsAndEveryCommandSaysForWhat) {
+TEST(MembershipTest, ANewNodeWaitsAndCommandsSuggestInit) {
   LocalNode node;
   ASSERT_TRUE(node.Launch()) << node.log();
   for (const Words& command : std::vector<Words>{
@@ -75,7 +77,7 @@ TEST(MembershipTest, ANewNodeWaitsAndEveryCommandSaysForWhat) {
   EXPECT_THAT(node.Error({"leave"}), HasSubstr("in no cluster"));
   EXPECT_THAT(node.Error({"unlock"}), HasSubstr("not locked"));
   ASSERT_TRUE(node.Restart());
-  EXPECT_TRUE(node.IsOutside());
+  EXPECT_TRUE(node.IsInNoCluster());
 
   const std::string said = node.GoodCtl({"init"});
   const Words join = node.JoinLine("worker");
@@ -88,7 +90,7 @@ TEST(MembershipTest, ANewNodeWaitsAndEveryCommandSaysForWhat) {
   EXPECT_EQ(node.GoodCtl({"node", "ls", "-q"}), IdIn(said) + "\n");
 }
 
-TEST(MembershipTest, AClientLeavesAsksAndFoundsManyTimes) {
+TEST(MembershipTest, InitAndLeaveCanBeRepeatedWithoutPauses) {
   LocalNode node;
   ASSERT_TRUE(node.Launch()) << node.log();
   for (int round = 0; round < 8 && !HasFailure(); ++round) {
@@ -99,7 +101,7 @@ TEST(MembershipTest, AClientLeavesAsksAndFoundsManyTimes) {
     node.GoodCtl({"service", "create", "--name", "web", "--image", "web"});
     EXPECT_THAT(node.Error({"leave"}), HasSubstr("`swarmctl leave --force`"));
     node.GoodCtl({"leave", "--force"});
-    EXPECT_TRUE(node.IsOutside());
+    EXPECT_TRUE(node.IsInNoCluster());
   }
 }
 
@@ -156,7 +158,7 @@ TEST(MembershipTest, ARemovedManagerStartsWithoutAClusterAndJoinsAgain) {
       return first.Ctl({"node", "inspect", id}).err.find("not found") != std::string::npos;
     }));
     ASSERT_TRUE(third.Launch()) << third.log();
-    ASSERT_TRUE(Eventually([&] { return third.IsOutside(); }, std::chrono::minutes(2)))
+    ASSERT_TRUE(Eventually([&] { return third.IsInNoCluster(); }, std::chrono::minutes(2)))
         << third.log();
   }
   third.GoodCtl(join);
@@ -180,13 +182,13 @@ TEST(MembershipTest, AJoinThatFailsLeavesTheNodeOutside) {
   EXPECT_THAT(node.Error({"join", "127.0.0.1:1", old[2]}),
               HasSubstr("is a manager running at 127.0.0.1:1"));
   EXPECT_THAT(node.Error(old), HasSubstr("the token was rotated"));
-  EXPECT_TRUE(node.IsOutside());
+  EXPECT_TRUE(node.IsInNoCluster());
   ASSERT_TRUE(node.Restart());
-  EXPECT_TRUE(node.IsOutside());
+  EXPECT_TRUE(node.IsInNoCluster());
   node.GoodCtl(manager.JoinLine("worker"));
 }
 
-TEST(MembershipTest, AJoinThatIsInterruptedFoundsNoCluster) {
+TEST(MembershipTest, AnInterruptedJoinCreatesNoCluster) {
   LocalNode manager;
   LocalNode node;
   ASSERT_TRUE(manager.Launch() && node.Launch());
@@ -207,7 +209,7 @@ TEST(MembershipTest, AJoinThatIsInterruptedFoundsNoCluster) {
       node.GoodCtl({"leave", "--force"});
     }
     EXPECT_EQ(client.Wait(), 255);
-    EXPECT_TRUE(node.IsOutside());
+    EXPECT_TRUE(node.IsInNoCluster());
   }
   manager.process().Signal(SIGCONT);
 }
@@ -221,7 +223,7 @@ TEST(MembershipTest, AnInitWhosePortIsTakenCanBeRepeated) {
   node.ListenOn(address);
   ASSERT_TRUE(node.Launch());
   EXPECT_THAT(node.Error({"init"}), HasSubstr(address));
-  EXPECT_TRUE(node.IsOutside());
+  EXPECT_TRUE(node.IsInNoCluster());
   other.GoodCtl({"leave", "--force"});
   node.GoodCtl({"init"});
 }
@@ -305,7 +307,7 @@ TEST(MembershipTest, FlagsAndStateFoldersWorkAsWithoutTheVersion) {
   ASSERT_TRUE(worker.Launch(flags));
   worker.GoodCtl({"leave"});
   ASSERT_TRUE(worker.Restart(flags));
-  EXPECT_TRUE(worker.IsOutside());
+  EXPECT_TRUE(worker.IsInNoCluster());
 }
 
 TEST(MembershipTest, TheVersionLabelSurvivesAnUpdateThatLeavesItOut) {
@@ -349,7 +351,7 @@ TEST(DefaultsTest, TheExecutorIsChosenOnceByWhetherAnEngineAnswers) {
   }
 }
 
-TEST(DefaultsTest, ANodeWithoutRightsFoundsACluster) {
+TEST(DefaultsTest, AnUnprivilegedNodeCreatesACluster) {
   LocalNode node("version: 2\n");
   if (geteuid() == 0) {
     Words nobody = {"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"};

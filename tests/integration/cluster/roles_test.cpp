@@ -16,25 +16,25 @@ using testing::HasSubstr;
 class RolesTest : public testing::Test {
  protected:
   void TearDown() override {
-    if (!ender_.empty()) RemoveServices(group_[ender_]);
+    if (!cleanup_manager_.empty()) RemoveServices(group_[cleanup_manager_]);
   }
 
-  bool ThreeManagers() {
+  bool StartThreeManagers() {
     for (const char* name : {"m1", "m2", "m3"}) {
       if (!group_.StartNode(name)) return false;
     }
-    ender_ = "m1";
+    cleanup_manager_ = "m1";
     return ManagerIs(group_["m1"], "m2", "REACHABLE") && ManagerIs(group_["m1"], "m3", "REACHABLE");
   }
   // Creates a global service, and returns whether `count` tasks reach RUNNING.
-  bool Everywhere(const std::string& through, std::size_t count) {
+  bool StartGlobalService(const std::string& through, std::size_t count) {
     const Finished created =
         group_[through].Ctl({"service", "create", "--name", "job", "--image", "none", "--mode",
                              "global", "--args", "sleep,100000"});
     EXPECT_EQ(created.code, 0) << created.err;
-    return Run(through, count);
+    return AwaitRunningTasks(through, count);
   }
-  bool Run(const std::string& through, std::size_t count) {
+  bool AwaitRunningTasks(const std::string& through, std::size_t count) {
     return Eventually([&] { return group_[through].TasksIn("RUNNING") == static_cast<int>(count); },
                       60s);
   }
@@ -70,13 +70,13 @@ class RolesTest : public testing::Test {
   }
 
   TestCluster group_{{.ctl_timeout = "20s"}, AtEnd::kKill};
-  std::string ender_;  // the node that removes the services at the end
+  std::string cleanup_manager_;  // the node that removes the services at the end
 };
 
 // As in SwarmKit, any manager can be demoted and promoted again, even the leader.
 TEST_F(RolesTest, AnyManagerIsDemotedAndPromotedWhileItsTasksRunOn) {
-  ASSERT_TRUE(ThreeManagers()) << group_.Logs();
-  ASSERT_TRUE(Everywhere("m1", 3)) << group_.Logs();
+  ASSERT_TRUE(StartThreeManagers()) << group_.Logs();
+  ASSERT_TRUE(StartGlobalService("m1", 3)) << group_.Logs();
   const auto tasks = Tasks("m1");
 
   ASSERT_EQ(LeaderSeen(group_["m1"]).host, "m1");
@@ -91,7 +91,7 @@ TEST_F(RolesTest, AnyManagerIsDemotedAndPromotedWhileItsTasksRunOn) {
   // The leader hands over, and the new leader completes the demotion.
   const Finished demoted = group_["m1"].Ctl({"node", "demote", "m1"});
   ASSERT_EQ(demoted.code, 0) << demoted.err;
-  ender_ = "m2";
+  cleanup_manager_ = "m2";
   ExpectWorker("m2", "m1");
   EXPECT_THAT(LeaderSeen(group_["m2"]).host, testing::AnyOf("m2", "m3"));
   EXPECT_THAT(group_[LeaderSeen(group_["m2"]).host].log(),
@@ -100,7 +100,7 @@ TEST_F(RolesTest, AnyManagerIsDemotedAndPromotedWhileItsTasksRunOn) {
   ExpectManager("m2", "m1");
 
   EXPECT_EQ(Tasks("m2"), tasks) << "no task was replaced";
-  EXPECT_TRUE(Run("m2", 3));
+  EXPECT_TRUE(AwaitRunningTasks("m2", 3));
 
   // m1 is a full member again: it takes part after a restart, and when another manager is gone.
   ASSERT_TRUE(group_["m1"].Stop()) << group_["m1"].log();
@@ -120,10 +120,10 @@ TEST_F(RolesTest, AWorkerBecomesAManagerWhileItsTasksRunOn) {
   // Agents are not told of the new manager, so m1 must find that manager by itself.
   group_.defaults().plugins.emplace_back("dispatcher: {use: dispatcher, manager_poll: 1h}");
   ASSERT_TRUE(group_.StartNode("m1")) << group_.Logs();
-  ender_ = "m1";
+  cleanup_manager_ = "m1";
   ASSERT_TRUE(group_.StartNode("w1", "worker")) << group_.Logs();
   ASSERT_TRUE(Eventually([&] { return NodeColumn(group_["m1"], "w1", "Status") == "READY"; }, 60s));
-  ASSERT_TRUE(Everywhere("m1", 2)) << group_.Logs();
+  ASSERT_TRUE(StartGlobalService("m1", 2)) << group_.Logs();
   const auto tasks = Tasks("m1");
   EXPECT_FALSE(HasLog("w1"));
   ASSERT_EQ(group_["m1"].Ctl({"node", "promote", "w1"}).code, 0);
@@ -131,10 +131,10 @@ TEST_F(RolesTest, AWorkerBecomesAManagerWhileItsTasksRunOn) {
   EXPECT_TRUE(HasLog("w1"));
   EXPECT_EQ(group_["w1"].Ctl({"service", "ls"}).out, group_["m1"].Ctl({"service", "ls"}).out);
   EXPECT_EQ(Tasks("w1"), tasks);
-  EXPECT_TRUE(Run("w1", 2));
+  EXPECT_TRUE(AwaitRunningTasks("w1", 2));
   // The promoted node can manage the cluster alone.
   ASSERT_EQ(group_["w1"].Ctl({"node", "demote", "m1"}).code, 0);
-  ender_ = "w1";
+  cleanup_manager_ = "w1";
   ExpectWorker("w1", "m1");
   EXPECT_TRUE(ManagerIs(group_["w1"], "w1", "REACHABLE *"));
   EXPECT_EQ(Tasks("w1"), tasks);

@@ -88,7 +88,7 @@ TEST_F(ThreeManagersTest, EveryManagerAnswersAndTheGroupOutlivesItsLeaders) {
 }
 
 // Uses the default settings, and overloads the machine.
-TEST_F(ThreeManagersTest, NobodyIsElectedWhileTheMachineIsBusy) {
+TEST_F(ThreeManagersTest, ABusyMachineCausesNoElection) {
   const auto count = [this](const std::string& word) {
     int found = 0;
     for (const Member* node : cluster_.members()) {
@@ -117,7 +117,7 @@ TEST_F(ThreeManagersTest, NobodyIsElectedWhileTheMachineIsBusy) {
   EXPECT_EQ(count("This manager is now the leader"), elections);
 }
 
-TEST_F(ThreeManagersTest, WithoutAMajorityCallersHearWhoIsMissing) {
+TEST_F(ThreeManagersTest, WithoutAMajorityErrorsNameTheUnreachableManagers) {
   cluster_.node(1).process().Signal(SIGKILL);
   cluster_.node(2).process().Signal(SIGKILL);
   std::string error;

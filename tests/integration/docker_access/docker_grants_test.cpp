@@ -33,7 +33,7 @@ secrets:
 
 class DockerGrantsTest : public GrantRig {
  protected:
-  std::string Ci(const Words& arguments) { return Good(DockerAs("ci", arguments)); }
+  std::string GoodDockerAsCi(const Words& arguments) { return Good(DockerAs("ci", arguments)); }
   // Waits until the service's only running container prints `output` for the script.
   bool AwaitInShop(const std::string& script, const std::string& output) {
     return Eventually(
@@ -87,7 +87,7 @@ void DockerGrantsTest::ExpectNoWayToRoot() {
   ExpectRefusal({"swarm", "join-token", "-q", "manager"}, "may read the join tokens");
 }
 
-TEST_F(DockerGrantsTest, ADeployerHasAWorkingDayAndNoWayToRoot) {
+TEST_F(DockerGrantsTest, ADeployerCanManageItsStackButCannotGainRoot) {
   if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
   ASSERT_TRUE(StartManager(ContainerNode("oci", Host::kOwn)));
   LoadToolImage(manager());
@@ -100,26 +100,29 @@ TEST_F(DockerGrantsTest, ADeployerHasAWorkingDayAndNoWayToRoot) {
 
   for (const std::string key : {"first", "second"}) {
     WriteText(cluster_.folder() / "key", key);
-    Ci(deploy + Words{"shop"});
+    GoodDockerAsCi(deploy + Words{"shop"});
     ASSERT_TRUE(AwaitInShop("busybox cat /run/secrets/key", key))
-        << Ci({"stack", "ps", "--no-trunc", "shop"});
+        << GoodDockerAsCi({"stack", "ps", "--no-trunc", "shop"});
   }
-  EXPECT_THAT(Ci({"stack", "ps", "shop"}), AllOf(HasSubstr("shop_web.1"), HasSubstr("n1")));
-  EXPECT_THAT(Ci({"stack", "services", "shop"}), HasSubstr("1/1"));
-  EXPECT_EQ(Ci({"service", "ls", "--format", "{{.Name}}"}), "shop_web\n");
-  EXPECT_THAT(Ci({"service", "logs", "shop_web"}), HasSubstr("release one"));
-  EXPECT_THAT(Ci({"inspect", "shop_web"}), HasSubstr("RELEASE=one"));
-  Ci({"service", "update", "--detach", "--env-add", "RELEASE=two", "shop_web"});
+  EXPECT_THAT(GoodDockerAsCi({"stack", "ps", "shop"}),
+              AllOf(HasSubstr("shop_web.1"), HasSubstr("n1")));
+  EXPECT_THAT(GoodDockerAsCi({"stack", "services", "shop"}), HasSubstr("1/1"));
+  EXPECT_EQ(GoodDockerAsCi({"service", "ls", "--format", "{{.Name}}"}), "shop_web\n");
+  EXPECT_THAT(GoodDockerAsCi({"service", "logs", "shop_web"}), HasSubstr("release one"));
+  EXPECT_THAT(GoodDockerAsCi({"inspect", "shop_web"}), HasSubstr("RELEASE=one"));
+  GoodDockerAsCi({"service", "update", "--detach", "--env-add", "RELEASE=two", "shop_web"});
   EXPECT_TRUE(AwaitInShop("echo $RELEASE", "two\n"));
-  Ci({"service", "rollback", "--detach", "shop_web"});
+  GoodDockerAsCi({"service", "rollback", "--detach", "shop_web"});
   EXPECT_TRUE(AwaitInShop("echo $RELEASE", "one\n"));
-  Ci({"secret", "create", "--label", "com.docker.stack.namespace=shop", "shop_extra", file});
-  Ci({"secret", "rm", "shop_extra"});
+  GoodDockerAsCi(
+      {"secret", "create", "--label", "com.docker.stack.namespace=shop", "shop_extra", file});
+  GoodDockerAsCi({"secret", "rm", "shop_extra"});
   manager().GoodDocker({"volume", "create", "bank_rows"});
-  Ci({"volume", "create", "shop_rows"});
-  EXPECT_THAT(Ci({"volume", "ls"}), AllOf(HasSubstr("shop_rows"), Not(HasSubstr("bank_rows"))));
+  GoodDockerAsCi({"volume", "create", "shop_rows"});
+  EXPECT_THAT(GoodDockerAsCi({"volume", "ls"}),
+              AllOf(HasSubstr("shop_rows"), Not(HasSubstr("bank_rows"))));
   ExpectRefusal({"volume", "rm", "bank_rows"}, "not found");
-  Ci({"volume", "rm", "shop_rows"});
+  GoodDockerAsCi({"volume", "rm", "shop_rows"});
 
   ExpectRefusal(deploy + Words{"bank"}, "would belong to none of");
   ExpectRefusal({"service", "rm", "bank"}, "not found");
@@ -127,7 +130,7 @@ TEST_F(DockerGrantsTest, ADeployerHasAWorkingDayAndNoWayToRoot) {
   ExpectRefusal({"exec", Tasks(manager(), "bank").at(0).id, "sh"}, "No such container");
   ExpectNoWayToRoot();
 
-  Ci({"stack", "rm", "shop"});
+  GoodDockerAsCi({"stack", "rm", "shop"});
   EXPECT_EQ(manager().GoodDocker({"service", "ls", "--format", "{{.Name}}"}), "bank\n");
   EXPECT_THAT(manager().GoodCtl({"audit", "--user", "ci", "--format", "json"}),
               AllOf(HasSubstr("RemoveService"), HasSubstr("RemoveLocalVolume"),
@@ -157,7 +160,7 @@ TEST_F(DockerGrantsTest, ADeployerLoadsAndRunsImagesOfItsOwnNames) {
                         "0s",
                         "--label",
                         "com.docker.stack.namespace=shop"};
-  Ci(create + Words{"--name", "shop_web", "shop-web:1", "sleep", "600"});
+  GoodDockerAsCi(create + Words{"--name", "shop_web", "shop-web:1", "sleep", "600"});
   EXPECT_TRUE(AwaitInShop("echo loaded", "loaded\n"));
 
   manager().GoodDocker(create + Words{"--name", "shop_agent", "--replicas", "0", "--cap-add",

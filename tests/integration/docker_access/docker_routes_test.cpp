@@ -36,7 +36,7 @@ std::vector<const Route*> DistinctRoutes() {
 
 std::string CollectionOf(const Route& route) { return base::Split(route.pattern, '/').at(1); }
 
-TEST(DockerRouteRulesTest, EveryRouteHasOneAndViewersOnlyRead) {
+TEST(DockerRouteRulesTest, EveryRouteHasARuleAndViewersOnlyRead) {
   for (const Route* route : DistinctRoutes()) {
     const auto least = dockerapi::LeastRoleFor(*route);
     EXPECT_TRUE(least) << "add " << route->method << " " << route->pattern << " to route_rules.cpp";
@@ -126,7 +126,7 @@ class DockerRoutesTest : public GrantRig {
     }
     if (collection == "events") query = "?since=1&until=2";
     if (collection == "auth")
-      body = {{"serveraddress", refused_}, {"username", "a"}, {"password", "b"}};
+      body = {{"serveraddress", closed_address_}, {"username", "a"}, {"password", "b"}};
     if (target.ends_with("/exec")) body = {{"Cmd", {"true"}}};
     if (target.ends_with("/create")) body = SpecOf(collection, stack, "of_" + grant);
     if (target.ends_with("/update") && collection != "containers") {
@@ -181,7 +181,7 @@ class DockerRoutesTest : public GrantRig {
   }
 
   std::map<std::string, std::string> tasks_;  // by stack
-  const std::string refused_ = FreeAddress();
+  const std::string closed_address_ = FreeAddress();
 };
 
 TEST_F(DockerRoutesTest, EachRoleHasItsRoutesAndStacks) {

@@ -28,7 +28,7 @@ class DockerClientTest : public testing::Test {
         << manager_.log();
   }
 
-  std::string Bad(const std::vector<std::string>& arguments) {
+  std::string ErrorOfDocker(const std::vector<std::string>& arguments) {
     const Finished done = manager_.Docker(arguments);
     EXPECT_NE(done.code, 0) << testing::PrintToString(arguments) << "\n" << done.out;
     return done.err;
@@ -37,7 +37,7 @@ class DockerClientTest : public testing::Test {
   TestNode manager_;
 };
 
-TEST_F(DockerClientTest, AServiceLivesItsLife) {
+TEST_F(DockerClientTest, AServiceIsCreatedUpdatedRolledBackAndRemoved) {
   StartManager();
   EXPECT_THAT(manager_.GoodDocker({"version"}), HasSubstr("API version"));
   EXPECT_THAT(manager_.GoodDocker({"info"}), HasSubstr("Swarm: active"));
@@ -79,7 +79,7 @@ TEST_F(DockerClientTest, AServiceLivesItsLife) {
   EXPECT_THAT(manager_.GoodDocker({"service", "logs", "--tail", "1", "web"}),
               ContainsRegex("web\\.[1-3]\\.[a-z0-9]+@.* +\\| hello"));
   manager_.GoodDocker({"service", "rm", "web"});
-  EXPECT_THAT(Bad({"service", "inspect", "web"}), HasSubstr("no such service: web"));
+  EXPECT_THAT(ErrorOfDocker({"service", "inspect", "web"}), HasSubstr("no such service: web"));
 }
 
 TEST_F(DockerClientTest, SecretsConfigsNetworksAndNodes) {
@@ -91,20 +91,20 @@ TEST_F(DockerClientTest, SecretsConfigsNetworksAndNodes) {
   EXPECT_THAT(manager_.GoodDocker({"secret", "ls", "--filter", "label=a=b"}), HasSubstr("pw"));
   EXPECT_THAT(manager_.GoodDocker({"secret", "inspect", "pw"}), Not(HasSubstr("aHVudGVyMg")));
   EXPECT_THAT(manager_.GoodDocker({"config", "inspect", "--pretty", "app"}), HasSubstr("hunter2"));
-  EXPECT_THAT(Bad({"secret", "create", "pw", folder / "data"}),
+  EXPECT_THAT(ErrorOfDocker({"secret", "create", "pw", folder / "data"}),
               HasSubstr("secret pw already exists"));
 
   manager_.GoodDocker(
       {"network", "create", "--driver", "overlay", "--subnet", "10.77.0.0/24", "back"});
   EXPECT_THAT(manager_.GoodDocker({"network", "ls"}), ContainsRegex("back +overlay +swarm"));
   EXPECT_THAT(manager_.GoodDocker({"network", "inspect", "back"}), HasSubstr("10.77.0.0/24"));
-  EXPECT_THAT(Bad({"network", "create", "local"}), HasSubstr("Add --driver overlay"));
+  EXPECT_THAT(ErrorOfDocker({"network", "create", "local"}), HasSubstr("Add --driver overlay"));
   for (const char* kind : {"secret", "config", "network"}) {
     const std::string name = kind == std::string("secret")   ? "pw"
                              : kind == std::string("config") ? "app"
                                                              : "back";
     manager_.GoodDocker({kind, "rm", name});
-    EXPECT_THAT(Bad({kind, "inspect", name}), ContainsRegex("not found|[Nn]o such"));
+    EXPECT_THAT(ErrorOfDocker({kind, "inspect", name}), ContainsRegex("not found|[Nn]o such"));
   }
 
   EXPECT_THAT(manager_.GoodDocker({"node", "ls"}), ContainsRegex("\\* .*Ready +Active +Leader"));

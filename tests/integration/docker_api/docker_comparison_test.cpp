@@ -16,11 +16,11 @@ namespace {
 
 using Json = nlohmann::json;
 
-const Words kReplicas = {"service", "ls", "--format", "{{.Name}} {{.Replicas}}"};
+const Words kListReplicas = {"service", "ls", "--format", "{{.Name}} {{.Replicas}}"};
 
 // Replaces the parts that differ between any two clusters by placeholders.
-std::string Alike(std::string text) {
-  static const std::vector<std::pair<std::regex, std::string>> kOwn = {
+std::string WithPlaceholders(std::string text) {
+  static const std::vector<std::pair<std::regex, std::string>> kReplacements = {
       {std::regex("SWMTKN-1-[a-z0-9]+-[a-z0-9]+"), "TOKEN"},
       {std::regex("SWMKEY-1-[A-Za-z0-9+/]+"), "KEY"},
       {std::regex("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----"), "CERTIFICATE"},
@@ -39,27 +39,28 @@ std::string Alike(std::string text) {
       {std::regex(" {2,}"), "  "},
       {std::regex(" +\n"), "\n"},
   };
-  for (const auto& [from, to] : kOwn) text = std::regex_replace(text, from, to);
+  for (const auto& [from, to] : kReplacements) text = std::regex_replace(text, from, to);
   return text;
 }
 
-Json Alike(const Json& json) {
-  if (json.is_string()) return Alike(json.get<std::string>());
+Json WithPlaceholders(const Json& json) {
+  if (json.is_string()) return WithPlaceholders(json.get<std::string>());
   if (!json.is_structured()) return json;
   Json out = json;
   if (out.is_object()) out.erase("EnableIPv4");  // newer engines only
   for (auto& [key, value] : out.items()) {
-    value = key == "Index" ? Json(0) : Alike(value);
+    value = key == "Index" ? Json(0) : WithPlaceholders(value);
     // The client writes the variables in any order.
     if (key == "Env") std::sort(value.begin(), value.end());
   }
   return out;
 }
 
-TEST(AlikeTest, IdsWithoutDigitsAreIdsToo) {
-  EXPECT_EQ(Alike(std::string("network wrbynpfttjlrxzkowhlgzzdng is in use")),
+TEST(WithPlaceholdersTest, IdsWithoutDigitsAreIdsToo) {
+  EXPECT_EQ(WithPlaceholders(std::string("network wrbynpfttjlrxzkowhlgzzdng is in use")),
             "network ID is in use");
-  EXPECT_EQ(Alike(std::string("exit 0\nwrbynpfttjlr\n123456789012\nwrbynpfttjl7   architecture\n")),
+  EXPECT_EQ(WithPlaceholders(
+                std::string("exit 0\nwrbynpfttjlr\n123456789012\nwrbynpfttjl7   architecture\n")),
             "exit 0\nID\nID\nID  architecture\n");
 }
 
@@ -80,29 +81,29 @@ class DockerComparisonTest : public testing::Test {
   }
   static std::string Line(const Finished& done) { return done.out.substr(0, done.out.find('\n')); }
 
-  static std::string Seen(const Finished& done, const std::string& node) {
+  static std::string ComparableOutput(const Finished& done, const std::string& node) {
     const std::string text =
         "exit " + std::to_string(done.code) + "\n" + done.out + "---\n" + done.err;
-    return Alike(std::regex_replace(text, std::regex("\\b" + node + "\\b"), "NODE"));
+    return WithPlaceholders(std::regex_replace(text, std::regex("\\b" + node + "\\b"), "NODE"));
   }
 
   // Expects that both clusters give the same output and exit code.
-  void Same(const Words& command) {
+  void ExpectSame(const Words& command) {
     const Finished theirs = engine_.Docker(command);
     const Finished ours = engine_.DockerAt(ours_, command);
-    const std::string right = Seen(theirs, their_name_);
-    const std::string left = Seen(ours, our_name_);
+    const std::string right = ComparableOutput(theirs, their_name_);
+    const std::string left = ComparableOutput(ours, our_name_);
     // Our errors may add further text.
     if (theirs.code != 0 && left.starts_with(right.substr(0, right.find_last_not_of('\n') + 1)))
       return;
     EXPECT_EQ(left, right) << testing::PrintToString(command);
   }
   // Expects that both clusters print the same JSON, whatever the order of its fields.
-  void SameJson(const Words& command) {
+  void ExpectSameJson(const Words& command) {
     const Finished theirs = engine_.Docker(command);
     const Finished ours = engine_.DockerAt(ours_, command);
-    const Json left = Alike(Json::parse(ours.out, nullptr, false));
-    const Json right = Alike(Json::parse(theirs.out, nullptr, false));
+    const Json left = WithPlaceholders(Json::parse(ours.out, nullptr, false));
+    const Json right = WithPlaceholders(Json::parse(theirs.out, nullptr, false));
     EXPECT_EQ(Json::diff(left, right), Json::array())
         << testing::PrintToString(command) << "\nours:   " << left << "\ntheirs: " << right
         << ours.err << theirs.err;
@@ -132,89 +133,91 @@ TEST_F(DockerComparisonTest, Services) {
     more.insert(more.begin(), create.begin(), create.end());
     return more;
   };
-  Same(with({"--name",         "web",
-             "--replicas",     "2",
-             "--env",          "A=1",
-             "--label",        "x=y",
-             "--limit-memory", "64M",
-             "--reserve-cpu",  "0.1",
-             "--constraint",   "node.role==manager",
-             "--mount",        "type=volume,source=data,target=/data",
-             "--publish",      "8080:80",
-             "busybox:latest", "serve"}));
-  Same(with({"--name", "web", "busybox:latest", "serve"}));
-  Same(with({"--name", "all", "--mode", "global", "busybox:latest", "serve"}));
-  Same(with({"--name", "once", "--container-label", "sim.run=50ms", "--mode", "replicated-job",
-             "--replicas", "2", "busybox:latest", "true"}));
-  Same(with({"--name", "b@d", "busybox:latest"}));
-  Same(with({"--name", "none", "--network", "nowhere", "busybox:latest"}));
-  Same(with({"--name", "none", "--secret", "nothing", "busybox:latest"}));
-  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "web 2/2\n"));
-  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "(2/2 completed)"));
-  Same({"service", "ls"});
-  Same({"service", "ls", "--filter", "name=w", "--format", "{{.Name}} {{.Mode}} {{.Replicas}}"});
-  Same({"service", "ls", "--filter", "mode=global", "-q"});
-  Same({"service", "ls", "--filter", "color=red"});
-  Same({"service", "ps", "web"});
-  Same({"service", "ps", "nothing"});
+  ExpectSame(with({"--name",         "web",
+                   "--replicas",     "2",
+                   "--env",          "A=1",
+                   "--label",        "x=y",
+                   "--limit-memory", "64M",
+                   "--reserve-cpu",  "0.1",
+                   "--constraint",   "node.role==manager",
+                   "--mount",        "type=volume,source=data,target=/data",
+                   "--publish",      "8080:80",
+                   "busybox:latest", "serve"}));
+  ExpectSame(with({"--name", "web", "busybox:latest", "serve"}));
+  ExpectSame(with({"--name", "all", "--mode", "global", "busybox:latest", "serve"}));
+  ExpectSame(with({"--name", "once", "--container-label", "sim.run=50ms", "--mode",
+                   "replicated-job", "--replicas", "2", "busybox:latest", "true"}));
+  ExpectSame(with({"--name", "b@d", "busybox:latest"}));
+  ExpectSame(with({"--name", "none", "--network", "nowhere", "busybox:latest"}));
+  ExpectSame(with({"--name", "none", "--secret", "nothing", "busybox:latest"}));
+  ASSERT_NO_FATAL_FAILURE(Await(kListReplicas, "web 2/2\n"));
+  ASSERT_NO_FATAL_FAILURE(Await(kListReplicas, "(2/2 completed)"));
+  ExpectSame({"service", "ls"});
+  ExpectSame(
+      {"service", "ls", "--filter", "name=w", "--format", "{{.Name}} {{.Mode}} {{.Replicas}}"});
+  ExpectSame({"service", "ls", "--filter", "mode=global", "-q"});
+  ExpectSame({"service", "ls", "--filter", "color=red"});
+  ExpectSame({"service", "ps", "web"});
+  ExpectSame({"service", "ps", "nothing"});
   for (const char* name : {"web", "all", "once"}) {
-    SameJson({"service", "inspect", name});
-    Same({"service", "inspect", "--pretty", name});
+    ExpectSameJson({"service", "inspect", name});
+    ExpectSame({"service", "inspect", "--pretty", name});
   }
-  Same({"service", "inspect", "nothing"});
-  Same({"service", "scale", "--detach", "web=3"});
-  Same({"service", "scale", "--detach", "all=3"});
-  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "web 3/3\n"));
-  Same({"service", "update", "--quiet", "--detach", "--env-add", "B=2", "--label-rm", "x", "web"});
+  ExpectSame({"service", "inspect", "nothing"});
+  ExpectSame({"service", "scale", "--detach", "web=3"});
+  ExpectSame({"service", "scale", "--detach", "all=3"});
+  ASSERT_NO_FATAL_FAILURE(Await(kListReplicas, "web 3/3\n"));
+  ExpectSame(
+      {"service", "update", "--quiet", "--detach", "--env-add", "B=2", "--label-rm", "x", "web"});
   ASSERT_NO_FATAL_FAILURE(
       Await({"service", "inspect", "--format", "{{.UpdateStatus.State}}", "web"}, "completed"));
-  SameJson({"service", "inspect", "web"});
-  Same({"service", "rollback", "--quiet", "--detach", "web"});
-  Same({"service", "update", "--quiet", "--detach", "nothing"});
-  Same({"service", "logs", "nothing"});
-  Same({"service", "rm", "web", "all", "once", "nothing"});
-  Same({"service", "ls"});
+  ExpectSameJson({"service", "inspect", "web"});
+  ExpectSame({"service", "rollback", "--quiet", "--detach", "web"});
+  ExpectSame({"service", "update", "--quiet", "--detach", "nothing"});
+  ExpectSame({"service", "logs", "nothing"});
+  ExpectSame({"service", "rm", "web", "all", "once", "nothing"});
+  ExpectSame({"service", "ls"});
 }
 
 TEST_F(DockerComparisonTest, SecretsConfigsAndNetworks) {
   const std::string file = manager_.folder() / "data";
   WriteText(file, "hunter2");
   for (const char* kind : {"secret", "config"}) {
-    Same({kind, "create", "--label", "a=b", "one", file});
-    Same({kind, "create", "one", file});
-    Same({kind, "create", "b@d/", file});
-    Same({kind, "ls"});
-    Same({kind, "ls", "--filter", "label=a=b", "--format", "{{.Name}} {{.Labels}}"});
-    SameJson({kind, "inspect", "one"});
-    Same({kind, "inspect", "--pretty", "one"});
-    Same({kind, "inspect", "two"});
+    ExpectSame({kind, "create", "--label", "a=b", "one", file});
+    ExpectSame({kind, "create", "one", file});
+    ExpectSame({kind, "create", "b@d/", file});
+    ExpectSame({kind, "ls"});
+    ExpectSame({kind, "ls", "--filter", "label=a=b", "--format", "{{.Name}} {{.Labels}}"});
+    ExpectSameJson({kind, "inspect", "one"});
+    ExpectSame({kind, "inspect", "--pretty", "one"});
+    ExpectSame({kind, "inspect", "two"});
   }
-  Same({"service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", "web",
-        "--secret", "one", "--config", "source=one,target=/etc/one,mode=0400", "busybox:latest",
-        "serve"});
-  SameJson({"service", "inspect", "web"});
-  for (const char* kind : {"secret", "config"}) Same({kind, "rm", "one"});
-  Same({"service", "rm", "web"});
-  for (const char* kind : {"secret", "config"}) Same({kind, "rm", "one", "two"});
+  ExpectSame({"service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", "web",
+              "--secret", "one", "--config", "source=one,target=/etc/one,mode=0400",
+              "busybox:latest", "serve"});
+  ExpectSameJson({"service", "inspect", "web"});
+  for (const char* kind : {"secret", "config"}) ExpectSame({kind, "rm", "one"});
+  ExpectSame({"service", "rm", "web"});
+  for (const char* kind : {"secret", "config"}) ExpectSame({kind, "rm", "one", "two"});
 
-  Same({"network", "create", "--driver", "overlay", "--subnet", "10.77.0.0/24", "--label", "a=b",
-        "back"});
-  Same({"network", "create", "--driver", "overlay", "back"});
-  SameJson({"network", "inspect", "back"});
-  Same({"network", "ls", "--filter", "driver=overlay", "--filter", "name=back"});
-  Same({"network", "inspect", "nothing"});
-  Same({"service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", "web",
-        "--network", "back", "busybox:latest", "serve"});
-  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "web 1/1\n"));
-  SameJson({"service", "inspect", "web"});
-  Same({"network", "rm", "back"});
-  Same({"service", "rm", "web"});
+  ExpectSame({"network", "create", "--driver", "overlay", "--subnet", "10.77.0.0/24", "--label",
+              "a=b", "back"});
+  ExpectSame({"network", "create", "--driver", "overlay", "back"});
+  ExpectSameJson({"network", "inspect", "back"});
+  ExpectSame({"network", "ls", "--filter", "driver=overlay", "--filter", "name=back"});
+  ExpectSame({"network", "inspect", "nothing"});
+  ExpectSame({"service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", "web",
+              "--network", "back", "busybox:latest", "serve"});
+  ASSERT_NO_FATAL_FAILURE(Await(kListReplicas, "web 1/1\n"));
+  ExpectSameJson({"service", "inspect", "web"});
+  ExpectSame({"network", "rm", "back"});
+  ExpectSame({"service", "rm", "web"});
 }
 
 TEST_F(DockerComparisonTest, NodesAndTheCluster) {
-  Same({"node", "ls", "--format",
-        "{{.Hostname}} {{.Status}} {{.Availability}} {{.ManagerStatus}} {{.TLSStatus}}"});
-  Same({"node", "update", "--label-add", "a=b", "--availability", "pause", "self"});
+  ExpectSame({"node", "ls", "--format",
+              "{{.Hostname}} {{.Status}} {{.Availability}} {{.ManagerStatus}} {{.TLSStatus}}"});
+  ExpectSame({"node", "update", "--label-add", "a=b", "--availability", "pause", "self"});
   const auto node = [this](const Words& before, const Words& after) {
     const auto line = [&](const std::string& name) {
       Words out = before;
@@ -222,8 +225,8 @@ TEST_F(DockerComparisonTest, NodesAndTheCluster) {
       out.insert(out.end(), after.begin(), after.end());
       return out;
     };
-    EXPECT_EQ(Seen(engine_.DockerAt(ours_, line(our_name_)), our_name_),
-              Seen(engine_.Docker(line(their_name_)), their_name_))
+    EXPECT_EQ(ComparableOutput(engine_.DockerAt(ours_, line(our_name_)), our_name_),
+              ComparableOutput(engine_.Docker(line(their_name_)), their_name_))
         << testing::PrintToString(before);
   };
   node({"node", "update", "--label-add", "a=b", "--availability", "pause"}, {});
@@ -232,19 +235,19 @@ TEST_F(DockerComparisonTest, NodesAndTheCluster) {
   node({"node", "promote"}, {});
   node({"node", "demote"}, {});
   node({"node", "rm"}, {});
-  Same({"node", "ps", "self"});
-  Same({"node", "inspect", "nothing"});
-  Same({"swarm", "join-token", "worker"});
-  Same({"swarm", "join-token", "-q", "manager"});
-  Same({"swarm", "join-token", "--rotate", "-q", "worker"});
-  Same({"swarm", "unlock-key"});
-  Same({"swarm", "update", "--task-history-limit", "3"});
-  Same({"swarm", "update", "--autolock"});
-  Same({"swarm", "unlock-key", "-q"});
-  Same({"swarm", "ca"});
-  Same({"swarm", "init"});
-  Same({"swarm", "unlock"});
-  Same(
+  ExpectSame({"node", "ps", "self"});
+  ExpectSame({"node", "inspect", "nothing"});
+  ExpectSame({"swarm", "join-token", "worker"});
+  ExpectSame({"swarm", "join-token", "-q", "manager"});
+  ExpectSame({"swarm", "join-token", "--rotate", "-q", "worker"});
+  ExpectSame({"swarm", "unlock-key"});
+  ExpectSame({"swarm", "update", "--task-history-limit", "3"});
+  ExpectSame({"swarm", "update", "--autolock"});
+  ExpectSame({"swarm", "unlock-key", "-q"});
+  ExpectSame({"swarm", "ca"});
+  ExpectSame({"swarm", "init"});
+  ExpectSame({"swarm", "unlock"});
+  ExpectSame(
       {"info", "--format",
        "{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}} {{.Swarm.Nodes}} {{.Swarm.Managers}} "
        "{{json .Swarm.Cluster.Spec.Orchestration}} {{json .Swarm.Cluster.Spec.EncryptionConfig}}"});
@@ -267,19 +270,21 @@ TEST_F(DockerComparisonTest, StacksAndEvents) {
             "    configs: [settings]\n"
             "configs: {settings: {file: " +
                 file + "}}\n");
-  Same({"stack", "deploy", "--resolve-image", "never", "-c", file, "shop"});
-  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "shop_web 2/2\n"));
-  Same({"stack", "ls", "--format", "{{.Name}} {{.Services}}"});
-  Same({"stack", "services", "--format", "{{.Name}} {{.Mode}} {{.Replicas}} {{.Image}}", "shop"});
-  Same({"stack", "services", "nothing"});
-  Same({"stack", "ps", "--format", "{{.Name}} {{.Image}} {{.DesiredState}} {{.Error}}", "shop"});
-  Same({"stack", "ps", "nothing"});
-  SameJson({"service", "inspect", "shop_web"});
-  Same({"service", "scale", "--detach", "shop_web=3"});
-  ASSERT_NO_FATAL_FAILURE(Await(kReplicas, "shop_web 3/3\n"));
-  Same({"stack", "rm", "shop"});
-  Same({"stack", "rm", "nothing"});
-  Same({"stack", "ls"});
+  ExpectSame({"stack", "deploy", "--resolve-image", "never", "-c", file, "shop"});
+  ASSERT_NO_FATAL_FAILURE(Await(kListReplicas, "shop_web 2/2\n"));
+  ExpectSame({"stack", "ls", "--format", "{{.Name}} {{.Services}}"});
+  ExpectSame(
+      {"stack", "services", "--format", "{{.Name}} {{.Mode}} {{.Replicas}} {{.Image}}", "shop"});
+  ExpectSame({"stack", "services", "nothing"});
+  ExpectSame(
+      {"stack", "ps", "--format", "{{.Name}} {{.Image}} {{.DesiredState}} {{.Error}}", "shop"});
+  ExpectSame({"stack", "ps", "nothing"});
+  ExpectSameJson({"service", "inspect", "shop_web"});
+  ExpectSame({"service", "scale", "--detach", "shop_web=3"});
+  ASSERT_NO_FATAL_FAILURE(Await(kListReplicas, "shop_web 3/3\n"));
+  ExpectSame({"stack", "rm", "shop"});
+  ExpectSame({"stack", "rm", "nothing"});
+  ExpectSame({"stack", "ls"});
   // Compare past events up to now. Leave out tasks, for which Docker's managers have no events.
   const std::string end = at(std::chrono::system_clock::now() + std::chrono::seconds(1));
   const Words events = {"events", "--since", begin, "--until", end, "--filter", "scope=swarm"};
@@ -289,9 +294,9 @@ TEST_F(DockerComparisonTest, StacksAndEvents) {
          {"--filter", type, "--format", "{{.Type}} {{.Action}} {{json .Actor}}"}) {
       command.push_back(word == type ? "type=" + std::string(type) : word);
     }
-    Same(command);
+    ExpectSame(command);
   }
-  Same({"events", "--since", "yesterday"});
+  ExpectSame({"events", "--since", "yesterday"});
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ class DockerEngineClientTest : public testing::Test {
   std::string ours_;
 };
 
-TEST_F(DockerEngineClientTest, ContainersOfTasksAreThere) {
+TEST_F(DockerEngineClientTest, ContainersOfTasksAreListedAndUsable) {
   StartManager();
   Good({"service", "create", "--quiet", "--name", "web", "busybox:latest", "serve"});
   const std::string id = Good({"ps", "-q"}).substr(0, 12);

@@ -81,7 +81,7 @@ TEST_F(DockerMembershipTest, AWorkerLeavesAndComesBackAsAManager) {
               HasSubstr("Leader\n"));
 }
 
-TEST_F(DockerMembershipTest, AManagerFoundsALockedSwarmAndIsUnlocked) {
+TEST_F(DockerMembershipTest, AManagerCreatesALockedSwarmAndIsUnlocked) {
   EXPECT_THAT(Docker(first_, {"swarm", "leave"}), HasSubstr("--force"));
   EXPECT_EQ(Docker(first_, {"swarm", "leave", "--force"}), "Node left the swarm.\n");
   EXPECT_THAT(Docker(first_, {"swarm", "leave"}), HasSubstr("not part of a swarm"));

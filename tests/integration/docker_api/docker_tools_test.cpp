@@ -85,7 +85,7 @@ print('done')
   EXPECT_EQ(done.out, "done\n") << done.err << manager_.log();
 }
 
-TEST_F(DockerToolsTest, DockerComposeMakesWhatAStackTakes) {
+TEST_F(DockerToolsTest, OutputOfComposeConfigDeploysAsAStack) {
   // Compose 2 names the project and quotes ports. Docker's client refuses both before it calls us.
   const std::string for_client = R"(sed '/^name:/d; /published:/s/"//g')";
   const std::string command = "docker-compose -p git -f " + SourceDirectory() +

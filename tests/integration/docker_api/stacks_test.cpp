@@ -32,11 +32,11 @@ class StacksTest : public testing::Test {
     teams_.Begin(manager_, {.simulated = true});
   }
   // Removes empty values, which some clients leave out.
-  static Json Filled(const Json& json) {
+  static Json WithoutEmptyValues(const Json& json) {
     if (!json.is_structured()) return json;
     Json out = json.is_array() ? Json::array() : Json::object();
     for (const auto& [key, value] : json.items()) {
-      const Json inner = Filled(value);
+      const Json inner = WithoutEmptyValues(value);
       const bool empty = inner.is_structured() && inner.empty();
       if (json.is_array()) out.push_back(inner);
       if (json.is_object() && !empty) out[key] = inner;
@@ -48,7 +48,8 @@ class StacksTest : public testing::Test {
     Json out = Json::object();
     for (const Json& service :
          Json::parse(manager_.GoodCtl({"service", "ls", "--format", "json"}))) {
-      out[service["spec"]["annotations"]["name"].get<std::string>()] = Filled(service["spec"]);
+      out[service["spec"]["annotations"]["name"].get<std::string>()] =
+          WithoutEmptyValues(service["spec"]);
     }
     return out;
   }
@@ -79,7 +80,7 @@ class StacksTest : public testing::Test {
   TwoTeams teams_;
 };
 
-TEST_F(StacksTest, BothWaysLeadToTheSameServices) {
+TEST_F(StacksTest, DockerAndSwarmctlDeployTheSameServices) {
   int count = 0;
   for (const auto& file : std::filesystem::directory_iterator(StacksFolder())) {
     if (file.path().extension() != ".yaml") continue;

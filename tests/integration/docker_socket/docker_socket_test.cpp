@@ -25,7 +25,7 @@ std::string Get(const std::string& socket, const std::string& path, const Words&
 }
 
 // Returns the folder in /proc of the process that runs `sleep SECONDS`, or "".
-std::string Sleeper(const std::string& seconds) {
+std::string ProcFolderOfSleep(const std::string& seconds) {
   const std::string command = std::string("sleep") + '\0' + seconds + '\0';
   const std::string found =
       Execute({"sh", "-c", "grep -lsaxzF " + seconds + " /proc/[0-9]*/cmdline"}).out;
@@ -67,7 +67,7 @@ TEST_P(MountedSocketTest, ReachesTheClusterAlsoAfterRestarts) {
   const std::string seconds = "99" + std::to_string(getpid());
   node.GoodDocker(ToolService(seconds));
   std::string task;
-  ASSERT_TRUE(Eventually([&] { return !(task = Sleeper(seconds)).empty(); }, 60s))
+  ASSERT_TRUE(Eventually([&] { return !(task = ProcFolderOfSleep(seconds)).empty(); }, 60s))
       << node.Ctl({"service", "ps", "tool"}).out;
   ASSERT_TRUE(Eventually([&] { return RunningTasks(node, "tool") == 1; }, 60s));
 
@@ -90,7 +90,7 @@ TEST_P(MountedSocketTest, ReachesTheClusterAlsoAfterRestarts) {
   node.Kill();
   ASSERT_TRUE(node.Start());
   expect_answers("after a crash");
-  EXPECT_EQ(Sleeper(seconds), task);
+  EXPECT_EQ(ProcFolderOfSleep(seconds), task);
   EXPECT_EQ(Tasks(node, "tool").size(), 1U);
 }
 
@@ -106,7 +106,7 @@ TEST_P(MountedSocketTest, TheLabelGivesAViewersRightsAlsoAfterARestart) {
                 {"--label", "swarm.docker-socket=viewer", "--env", "KEY=hunter2"});
   node.GoodDocker(create);
   std::string task;
-  ASSERT_TRUE(Eventually([&] { return !(task = Sleeper(seconds)).empty(); }, 60s))
+  ASSERT_TRUE(Eventually([&] { return !(task = ProcFolderOfSleep(seconds)).empty(); }, 60s))
       << node.Ctl({"service", "ps", "tool"}).out;
   ASSERT_TRUE(Eventually([&] { return RunningTasks(node, "tool") == 1; }, 60s));
   ASSERT_TRUE(node.Stop() && node.Start());
@@ -125,7 +125,7 @@ INSTANTIATE_TEST_SUITE_P(Executors, MountedSocketTest, testing::Values("docker",
                          [](const auto& executor) { return std::string(executor.param); });
 
 // These nodes have their own /run, which has no docker.sock.
-TEST(DockerSocketTest, TasksGetTheFileThatTheyNameWithTheEarlierDefaultsOrOnRequest) {
+TEST(DockerSocketTest, TheMountIsNotRedirectedWithOldDefaultsOrTaskSocketNever) {
   if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
   for (const bool version2 : {false, true}) {
     NodeOptions options = ContainerNode("oci", Host::kLoopback);
@@ -193,7 +193,7 @@ TEST_F(StandardPathTest, IsServedUntilAnEngineIsInstalled) {
   EXPECT_FALSE(std::filesystem::is_symlink(path_));
 }
 
-TEST_F(StandardPathTest, IsNotTakenFromOthers) {
+TEST_F(StandardPathTest, DoesNotReplaceAnExistingFile) {
   WriteText(path_, "not ours");
   EXPECT_EQ(PingAfterStart(false), "");
   EXPECT_EQ(PingAfterStart(true), "");

@@ -29,7 +29,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
     cluster_.defaults() = ContainerNode(executor, Host::kLoopback);
     if (executor == "process") cluster_.defaults().executor = "{use: process, default: true}";
     ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
-    asked_ = manager_ = &cluster_["n1"];
+    api_node_ = manager_ = &cluster_["n1"];
     if (executor == "oci") LoadToolImage(*manager_);
     manager_->GoodDocker({"service", "create", "--detach", "--no-resolve-image", "--name", "web",
                           "--label", "swarm.executor=" + executor, "--constraint",
@@ -46,7 +46,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   // The script has the container's short ID in $ID, and a folder in $HERE.
   Finished Script(const std::string& script) {
-    auto environment = asked_->DockerEnvironment();
+    auto environment = api_node_->DockerEnvironment();
     environment["ID"] = id_;
     environment["HERE"] = manager_->folder().path();
     return Execute({"sh", "-ec", script}, environment);
@@ -54,14 +54,14 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   void ExpectDescription() {
     const std::string name = "web.1." + task_;
-    EXPECT_THAT(asked_->GoodDocker({"ps", "--format", "{{.Names}} {{.Status}}"}),
+    EXPECT_THAT(api_node_->GoodDocker({"ps", "--format", "{{.Names}} {{.Status}}"}),
                 StartsWith(name + " Up "));
     EXPECT_EQ(
-        asked_->GoodDocker({"inspect", "-f", "{{.State.Status}} {{.Config.Entrypoint}}", name}),
+        api_node_->GoodDocker({"inspect", "-f", "{{.State.Status}} {{.Config.Entrypoint}}", name}),
         "running [sh]\n");
     Finished logs;
     EXPECT_TRUE(Eventually(
-        [&] { return (logs = asked_->Docker({"logs", id_})).err.ends_with("warned\n"); }, 60s))
+        [&] { return (logs = api_node_->Docker({"logs", id_})).err.ends_with("warned\n"); }, 60s))
         << logs.err;
     EXPECT_EQ(logs.out, "started\n");
   }
@@ -76,7 +76,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
               "20000000\n");
     // On the task's own node, the Docker Engine serves the exec. It resets a connection that has
     // unread input, so it gets no endless input.
-    const bool by_engine = asked_ != manager_ && std::string(GetParam()) == "docker";
+    const bool by_engine = api_node_ != manager_ && std::string(GetParam()) == "docker";
     const std::string input = by_engine ? "echo y" : "yes";
     EXPECT_EQ(Good(Script(input + " | docker exec -i $ID busybox head -1")), "y\n");
     EXPECT_GE(Script("docker exec $ID no-such-program").code, 126);
@@ -98,7 +98,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   TestCluster cluster_;
   TestNode* manager_ = nullptr;
-  TestNode* asked_ = nullptr;
+  TestNode* api_node_ = nullptr;
   std::string task_;
   std::string id_;
 };
@@ -144,7 +144,7 @@ TEST_P(DockerTasksTest, AreContainersFromStartToEnd) {
 }
 
 TEST_P(DockerTasksTest, AreContainersAtAWorkerWithoutAManager) {
-  asked_ = &cluster_["n2"];
+  api_node_ = &cluster_["n2"];
   ASSERT_TRUE(manager_->Stop());
   EXPECT_EQ(Good(Script("docker ps -q")), id_ + "\n");
   ExpectDescription();
@@ -163,7 +163,7 @@ TEST_P(DockerTasksTest, AreContainersAtAWorkerWithoutAManager) {
       60s));
   for (const std::string method : {"exec", "kill"}) {
     const std::string search =
-        "grep -rqi 'method[^,]*" + method + "' " + asked_->state() + "/audit";
+        "grep -rqi 'method[^,]*" + method + "' " + api_node_->state() + "/audit";
     EXPECT_TRUE(Eventually([&] { return Script(search).code == 0; }, 60s)) << method;
   }
   ASSERT_TRUE(manager_->Start());

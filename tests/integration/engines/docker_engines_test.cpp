@@ -69,8 +69,8 @@ class DockerEnginesTest : public testing::Test {
     return done.out;
   }
   // Runs a container that keeps running until it is stopped.
-  void Run(const std::string& name, const std::string& wish) {
-    Good({"run", "-d", "--name", name, "-e", wish, "busybox:latest", "sh", "-c",
+  void Run(const std::string& name, const std::string& placement_env) {
+    Good({"run", "-d", "--name", name, "-e", placement_env, "busybox:latest", "sh", "-c",
           "echo this is " + name + "; exec serve"});
   }
   static bool Has(DockerEngine& engine, const std::string& name) {
@@ -80,11 +80,11 @@ class DockerEnginesTest : public testing::Test {
   }
 
   // Checks that containers without placement constraints are spread.
-  void FillAll();
+  void CheckSpreading();
   // Checks that containers are placed on engines, and are found there.
-  void UseContainers();
+  void CheckContainers();
   // Checks that a project's containers stay on one engine.
-  void UseCompose();
+  void CheckCompose();
 
   const TemporaryFolder keys_;
   DockerEngine first_;
@@ -93,7 +93,7 @@ class DockerEnginesTest : public testing::Test {
   TestNode manager_;
 };
 
-void DockerEnginesTest::FillAll() {
+void DockerEnginesTest::CheckSpreading() {
   std::vector<DockerEngine*> all = {&first_, &second_};
   for (const auto& engine : more_) all.push_back(engine.get());
   Words names;
@@ -109,7 +109,7 @@ void DockerEnginesTest::FillAll() {
   Good(remove);
 }
 
-void DockerEnginesTest::UseContainers() {
+void DockerEnginesTest::CheckContainers() {
   Run("web", "constraint:disk==ssd");
   Run("pg", "affinity:container!=web");
   Run("near", "affinity:container==web");
@@ -168,7 +168,7 @@ void DockerEnginesTest::UseContainers() {
   EXPECT_EQ(Good({"ps", "-aq"}), "");
 }
 
-void DockerEnginesTest::UseCompose() {
+void DockerEnginesTest::CheckCompose() {
   std::filesystem::create_directory(manager_.folder() / "shop");
   WriteText(manager_.folder() / "shop/docker-compose.yml", R"(version: "3"
 services:
@@ -208,10 +208,10 @@ volumes: {data: {}}
 
 // This is a single test, because starting the engines takes longer than using them.
 TEST_F(DockerEnginesTest, WorkAsOne) {
-  FillAll();
+  CheckSpreading();
   if (!more_.empty()) return;
-  UseCompose();
-  UseContainers();
+  CheckCompose();
+  CheckContainers();
 }
 
 }  // namespace

@@ -60,14 +60,12 @@ class EngineFaultsTest : public testing::Test {
 
   // Prints how long each step took, for the table in the plugin's README.
   template <class... Steps>
-  void Time(const std::string& trouble, const Steps&... steps) {
+  void TimeSteps(const std::string& fault, const Steps&... steps) {
     const auto begin = std::chrono::steady_clock::now();
-    std::cout << std::left << std::setw(24) << trouble;
+    std::cout << std::left << std::setw(24) << fault;
     const auto run = [&](const char* what, const auto& step) {
       if (HasFailure()) return;
-      EXPECT_TRUE(step()) << trouble << ": " << what << "\n"
-                          << Row(tcp()) << "\n"
-                          << manager_.log();
+      EXPECT_TRUE(step()) << fault << ": " << what << "\n" << Row(tcp()) << "\n" << manager_.log();
       const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
       std::cout << "  " << what << " " << std::fixed << std::setprecision(1) << took.count()
                 << " s";
@@ -75,16 +73,16 @@ class EngineFaultsTest : public testing::Test {
     (run(steps.first, steps.second), ...);
     std::cout << '\n' << std::flush;
   }
-  auto Says(const std::string& pattern) {
+  auto ReportsStep(const std::string& pattern) {
     return std::pair("told", [=, this] { return Shows(tcp(), pattern); });
   }
-  auto Lost() {
+  auto LostStep() {
     return std::pair("lost", [this] { return Shows(tcp(), " lost "); });
   }
-  auto Down(const std::string& node) {
+  auto NodeDownStep(const std::string& node) {
     return std::pair("node down", [=, this] { return NodeIs(node, "DOWN"); });
   }
-  auto Back(const std::string& node) {
+  auto RecoveredStep(const std::string& node) {
     return std::pair("back",
                      [=, this] { return Shows(tcp(), " ready ") && NodeIs(node, "READY"); });
   }
@@ -94,9 +92,9 @@ class EngineFaultsTest : public testing::Test {
   TestNode manager_;
 };
 
-TEST_F(EngineFaultsTest, EachTroubleIsNamedAndPasses) {
+TEST_F(EngineFaultsTest, EachFaultIsReportedAndRecoveredFrom) {
   ASSERT_EQ(manager_.Ctl({"engine", "add", tcp()}).code, 0);
-  Time("added", std::pair("ready", [this] { return Shows(tcp(), " ready "); }));
+  TimeSteps("added", std::pair("ready", [this] { return Shows(tcp(), " ready "); }));
   const std::string node = NodeOf(tcp());
   ASSERT_FALSE(node.empty());
 
@@ -116,34 +114,34 @@ TEST_F(EngineFaultsTest, EachTroubleIsNamedAndPasses) {
   stranger.Wait();
 
   engine_.Freeze();
-  Time("hangs", Says("no answer within"), Lost(), Down(node));
+  TimeSteps("hangs", ReportsStep("no answer within"), LostStep(), NodeDownStep(node));
   engine_.Thaw();
-  Time("answers again", Back(node));
+  TimeSteps("answers again", RecoveredStep(node));
   engine_.Cut();
-  Time("network is cut", Says("ready .*tcp"), Lost(), Down(node));
+  TimeSteps("network is cut", ReportsStep("ready .*tcp"), LostStep(), NodeDownStep(node));
   engine_.Join();
-  Time("network is back", Back(node));
+  TimeSteps("network is back", RecoveredStep(node));
   engine_.Kill();
-  Time("killed", Says("refused"), Lost(), Down(node));
+  TimeSteps("killed", ReportsStep("refused"), LostStep(), NodeDownStep(node));
   ASSERT_TRUE(engine_.Start()) << engine_.log();
-  Time("started again", Back(node));
+  TimeSteps("started again", RecoveredStep(node));
   engine_.Stop();
   // Wait until the manager notices the stop. If the engine came back between two pings, the manager
   // would take up to a minute to see the new ID.
   ASSERT_TRUE(Shows(tcp(), "refused")) << Row(tcp());
   std::filesystem::remove(engine_.folder() + "/data/engine-id");
   ASSERT_TRUE(engine_.Start()) << engine_.log();
-  Time("returns with another ID",
-       std::pair("new node",
-                 [&] {
-                   return Eventually(
-                       [&] { return !NodeOf(tcp()).empty() && NodeOf(tcp()) != node; }, 45s);
-                 }),
-       Down(node));
+  TimeSteps("returns with another ID",
+            std::pair("new node",
+                      [&] {
+                        return Eventually(
+                            [&] { return !NodeOf(tcp()).empty() && NodeOf(tcp()) != node; }, 45s);
+                      }),
+            NodeDownStep(node));
   EXPECT_TRUE(Shows(tcp(), " ready "));
 }
 
-TEST(EngineDiskTest, AFullDiskIsNamedAndPasses) {
+TEST(EngineDiskTest, AFullDiskIsReportedAndRecoveredFrom) {
   if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
   DockerEngine engine;
   const std::string disk = engine.folder() + "/data";

@@ -52,13 +52,13 @@ class EngineHostsTest : public testing::Test {
     return Start(workers_[at], Name(at), join_, settings);
   }
   static std::string Name(std::size_t at) { return "w" + std::to_string(at + 1); }
-  bool Allow(std::size_t at) {
+  bool AllowHosting(std::size_t at) {
     return manager_.Ctl({"node", "update", Name(at), "--label-add", "swarm.engine-host=true"})
                .code == 0;
   }
   std::string tcp() const { return "tcp://" + engine_.ip() + ":2376"; }
   // Returns the value in a line of `engine inspect`, such as "State : ready".
-  std::string Of(const std::string& title, const std::string& address) {
+  std::string EngineField(const std::string& title, const std::string& address) {
     const std::string text = manager_.Ctl({"engine", "inspect", address}).out;
     const std::size_t row = text.find(title);
     if (row == text.npos) return "";
@@ -67,14 +67,14 @@ class EngineHostsTest : public testing::Test {
   }
   // Returns whether the node `name` becomes the host, without the engine's node going down
   // meanwhile.
-  bool Hosts(const std::string& name, std::chrono::milliseconds limit = 30s) {
+  bool AwaitHost(const std::string& name, std::chrono::milliseconds limit = 30s) {
     const std::string id = NodeField(manager_, name, "ID");
-    const std::string node = Of("Node", tcp());
+    const std::string node = EngineField("Node", tcp());
     bool down = false;
     const bool hosts = Eventually(
         [&] {
           down = down || NodeField(manager_, node, "State") == "DOWN";
-          return Of("Host", tcp()) == id && Of("State", tcp()) == "ready";
+          return EngineField("Host", tcp()) == id && EngineField("State", tcp()) == "ready";
         },
         limit);
     EXPECT_FALSE(down) << "the engine's node was down for a time";
@@ -102,16 +102,18 @@ TEST_F(EngineHostsTest, WorkersTakeAnEngineFromEachOtherAndItsTasksStay) {
   ASSERT_EQ(manager_.Ctl({"engine", "add", "--host", "w1", "--host", "w2", tcp()}).code, 0);
   // The workers do not have the label that allows hosting yet.
   EXPECT_TRUE(Eventually(
-      [this] { return Of("Reason", tcp()).find("swarm.engine-host=true") != std::string::npos; },
+      [this] {
+        return EngineField("Reason", tcp()).find("swarm.engine-host=true") != std::string::npos;
+      },
       20s))
       << manager_.Ctl({"engine", "ls"}).out;
-  ASSERT_TRUE(Allow(0));
-  ASSERT_TRUE(Hosts("w1")) << manager_.Ctl({"engine", "ls"}).out << Logs();
-  ASSERT_TRUE(Allow(1));
+  ASSERT_TRUE(AllowHosting(0));
+  ASSERT_TRUE(AwaitHost("w1")) << manager_.Ctl({"engine", "ls"}).out << Logs();
+  ASSERT_TRUE(AllowHosting(1));
   ASSERT_EQ(
       manager_
           .Ctl({"service", "create", "--name", "web", "--image", "busybox:latest", "--replicas",
-                "3", "--constraint", "node.id==" + Of("Node", tcp()), "--args", "serve"})
+                "3", "--constraint", "node.id==" + EngineField("Node", tcp()), "--args", "serve"})
           .code,
       0);
   ASSERT_TRUE(Eventually([this] { return manager_.TasksIn("RUNNING") == 3; }, 60s)) << Logs();
@@ -121,7 +123,7 @@ TEST_F(EngineHostsTest, WorkersTakeAnEngineFromEachOtherAndItsTasksStay) {
 
   // A host that was only frozen releases the engine when it returns.
   workers_[0].process().Signal(SIGSTOP);
-  EXPECT_TRUE(Hosts("w2")) << Logs();
+  EXPECT_TRUE(AwaitHost("w2")) << Logs();
   workers_[0].process().Signal(SIGCONT);
   EXPECT_TRUE(Eventually([this] {
     return workers_[0].log().find("another node hosts an engine now") != std::string::npos;
@@ -132,11 +134,11 @@ TEST_F(EngineHostsTest, WorkersTakeAnEngineFromEachOtherAndItsTasksStay) {
   EXPECT_EQ(Containers(), containers);
 
   workers_[1].process().Signal(SIGKILL);
-  EXPECT_TRUE(Hosts("w1")) << Logs();
+  EXPECT_TRUE(AwaitHost("w1")) << Logs();
   // After a clean shutdown, the handover is immediate.
   ASSERT_EQ(manager_.Ctl({"engine", "update", "--host", "m1", "--host", "w1", tcp()}).code, 0);
   workers_[0].process().Signal(SIGTERM);
-  EXPECT_TRUE(Hosts("m1")) << Logs();
+  EXPECT_TRUE(AwaitHost("m1")) << Logs();
 
   EXPECT_EQ(Containers(), containers);
   EXPECT_EQ(manager_.Ctl({"task", "ls", "-q"}).out, tasks);
@@ -144,13 +146,13 @@ TEST_F(EngineHostsTest, WorkersTakeAnEngineFromEachOtherAndItsTasksStay) {
   EXPECT_TRUE(Eventually([this] { return Containers().size() == 2; }, 60s)) << Logs();
 }
 
-TEST_F(EngineHostsTest, AWorkerHostsWhatItsOwnListNames) {
+TEST_F(EngineHostsTest, AWorkerHostsTheEnginesInItsOwnConfiguration) {
   const std::string local = engine_.address();
   ASSERT_TRUE(StartWorker(0, "engines: ['" + local + "']")) << workers_[0].log();
-  ASSERT_TRUE(Allow(0));
-  ASSERT_TRUE(Eventually([&] { return Of("State", local) == "ready"; }, 30s)) << Logs();
-  EXPECT_EQ(Of("Host", local), NodeField(manager_, "w1", "ID"));
-  const std::string node = Of("Node", local);
+  ASSERT_TRUE(AllowHosting(0));
+  ASSERT_TRUE(Eventually([&] { return EngineField("State", local) == "ready"; }, 30s)) << Logs();
+  EXPECT_EQ(EngineField("Host", local), NodeField(manager_, "w1", "ID"));
+  const std::string node = EngineField("Node", local);
   ASSERT_EQ(manager_
                 .Ctl({"service", "create", "--name", "web", "--image", "busybox:latest",
                       "--constraint", "node.id==" + node, "--args", "serve"})

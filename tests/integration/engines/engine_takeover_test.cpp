@@ -24,7 +24,7 @@ class EngineTakeoverTest : public testing::Test {
 
   std::string engine() const { return "tcp://" + engine_.ip() + ":2375"; }
   // Returns the value in a line of `engine inspect` at manager `at`, such as "State : ready".
-  std::string Of(int at, const std::string& title) {
+  std::string EngineField(int at, const std::string& title) {
     const std::string text = cluster_.node(at).Ctl({"engine", "inspect", engine()}).out;
     const std::size_t row = text.find(title);
     if (row == text.npos) return "";
@@ -50,7 +50,7 @@ class EngineTakeoverTest : public testing::Test {
 
 TEST_F(EngineTakeoverTest, AnotherManagerGoesOnWithTheSameNodeAndTasks) {
   ASSERT_EQ(cluster_.node(0).Ctl({"engine", "add", engine()}).code, 0);
-  ASSERT_TRUE(Eventually([this] { return Of(0, "State") == "ready"; }, 60s))
+  ASSERT_TRUE(Eventually([this] { return EngineField(0, "State") == "ready"; }, 60s))
       << cluster_.node(0).log();
   ASSERT_EQ(cluster_.node(0)
                 .Ctl({"service", "create", "--name", "web", "--image", "busybox:latest",
@@ -61,9 +61,9 @@ TEST_F(EngineTakeoverTest, AnotherManagerGoesOnWithTheSameNodeAndTasks) {
   ASSERT_TRUE(Eventually([this] { return cluster_.node(0).TasksIn("RUNNING") == 3; }, 60s));
   const std::set<std::string> containers = Containers();
   const std::string tasks = Tasks(0);
-  const std::string node = Of(0, "Node");
+  const std::string node = EngineField(0, "Node");
 
-  const std::string host = Of(0, "Host");
+  const std::string host = EngineField(0, "Host");
   const auto id_of = [this](int at) {
     return cluster_.node(at).Ctl({"node", "inspect", "m" + std::to_string(at + 1)}).out;
   };
@@ -78,13 +78,13 @@ TEST_F(EngineTakeoverTest, AnotherManagerGoesOnWithTheSameNodeAndTasks) {
       [&] {
         down = down || cluster_.node(left).Ctl({"node", "inspect", node}).out.find("DOWN") !=
                            std::string::npos;
-        const std::string now = Of(left, "Host");
-        return !now.empty() && now != host && Of(left, "State") == "ready";
+        const std::string now = EngineField(left, "Host");
+        return !now.empty() && now != host && EngineField(left, "State") == "ready";
       },
       60s))
       << cluster_.node(left).log();
   EXPECT_FALSE(down) << "the engine's node was down for a time";
-  EXPECT_EQ(Of(left, "Node"), node);
+  EXPECT_EQ(EngineField(left, "Node"), node);
   // The manager that took over controls the existing containers.
   ASSERT_EQ(cluster_.node(left).Ctl({"service", "update", "web", "--replicas", "2"}).code, 0);
   EXPECT_TRUE(Eventually([this] { return Containers().size() == 2; }, 60s));

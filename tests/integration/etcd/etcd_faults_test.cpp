@@ -17,7 +17,7 @@ namespace swarm::test {
 namespace {
 
 // The managers are on the first three hosts, and the members of etcd on the next three.
-constexpr int kEach = 3;
+constexpr int kGroupSize = 3;
 
 struct Fault {
   const char* name;
@@ -33,10 +33,10 @@ class EtcdFaultsTest : public testing::Test {
     const std::uint64_t seed = given != nullptr ? std::stoull(given) : std::random_device()();
     std::cout << "seed " << seed << " (SWARM_SEED=" << seed << " has the same schedule)\n";
     random_.seed(seed);
-    etcd_.emplace(EtcdOptions{.members = kEach,
+    etcd_.emplace(EtcdOptions{.members = kGroupSize,
                               .flags = {"--heartbeat-interval=50", "--election-timeout=500"},
-                              .lan = &cluster_.MakeLan(2 * kEach, "10.0.0."),
-                              .first_host = kEach});
+                              .lan = &cluster_.MakeLan(2 * kGroupSize, "10.0.0."),
+                              .first_host = kGroupSize});
     // Snapshots are frequent and have many pieces, so that faults hit them.
     cluster_.defaults() = {.host = Host::kLan,
                            .executor = "{use: sim, default: true}",
@@ -45,7 +45,7 @@ class EtcdFaultsTest : public testing::Test {
                                "log_entries_for_slow_followers: 50")},
                            .ctl_timeout = "10s"};
     std::vector<std::string> sockets;
-    for (int at = 0; at < kEach; ++at) {
+    for (int at = 0; at < kGroupSize; ++at) {
       ASSERT_TRUE(cluster_.StartNode("m" + std::to_string(at + 1)));
       sockets.push_back(cluster_.node(at).socket());
       ASSERT_TRUE(cluster_.AwaitManagers(at + 1));
@@ -69,17 +69,17 @@ class EtcdFaultsTest : public testing::Test {
         60s));
     return std::max(leader, 0);
   }
-  int Any() { return static_cast<int>(random_() % kEach); }
-  int Follower() { return (Leader() + 1 + static_cast<int>(random_() % 2)) % kEach; }
+  int AnyIndex() { return static_cast<int>(random_() % kGroupSize); }
+  int Follower() { return (Leader() + 1 + static_cast<int>(random_() % 2)) % kGroupSize; }
 
   void CutFromItsPeers(int member) {
-    for (int step = 1; step < kEach; ++step) {
-      cluster_.lan().Cut(kEach + member, kEach + (member + step) % kEach);
+    for (int step = 1; step < kGroupSize; ++step) {
+      cluster_.lan().Cut(kGroupSize + member, kGroupSize + (member + step) % kGroupSize);
     }
   }
   void RestartEtcd() {
-    for (int member = 0; member < kEach; ++member) etcd_->Kill(member);
-    for (int member = 0; member < kEach; ++member) etcd_->Start(member);
+    for (int member = 0; member < kGroupSize; ++member) etcd_->Kill(member);
+    for (int member = 0; member < kGroupSize; ++member) etcd_->Start(member);
   }
 
   std::vector<Fault> Faults() {
@@ -94,22 +94,24 @@ class EtcdFaultsTest : public testing::Test {
         {"kill a follower", [this] { cluster_.node(Follower()).Kill(); }, true},
         {"freeze a follower", [this] { cluster_.node(Follower()).process().Signal(SIGSTOP); },
          true},
-        {"freeze a member of etcd", [this] { etcd_->process(Any()).Signal(SIGSTOP); }, true},
-        {"isolate a member of etcd", [this, &lan] { lan.Isolate(kEach + Any()); }, true},
-        {"cut a member of etcd from its peers", [this] { CutFromItsPeers(Any()); }, true},
+        {"freeze a member of etcd", [this] { etcd_->process(AnyIndex()).Signal(SIGSTOP); }, true},
+        {"isolate a member of etcd", [this, &lan] { lan.Isolate(kGroupSize + AnyIndex()); }, true},
+        {"cut a member of etcd from its peers", [this] { CutFromItsPeers(AnyIndex()); }, true},
         {"kill and start all of etcd", [this] { RestartEtcd(); }, true},
         {"kill all managers but one, and etcd's leader",
          [this] {
            const int survivor = Follower();
-           for (int step = 1; step < kEach; ++step) cluster_.node((survivor + step) % kEach).Kill();
+           for (int step = 1; step < kGroupSize; ++step)
+             cluster_.node((survivor + step) % kGroupSize).Kill();
            etcd_->Kill(EtcdLeader());
          },
          true},
     };
   }
 
-  void Suffer(const Fault& fault) {
-    for (int at = 0; at < kEach; ++at) ASSERT_TRUE(cluster_.node(at).running()) << "m" << at + 1;
+  void InjectAndHeal(const Fault& fault) {
+    for (int at = 0; at < kGroupSize; ++at)
+      ASSERT_TRUE(cluster_.node(at).running()) << "m" << at + 1;
     fault.begin();
     const auto pause = load_->FirstWriteAfter(ObjectLoad::Clock::now(), 60s);
     ASSERT_TRUE(pause) << "no write within a minute";
@@ -117,10 +119,10 @@ class EtcdFaultsTest : public testing::Test {
     ASSERT_TRUE(load_->AwaitWrites(20 + random_() % 200, 60s));
 
     cluster_.lan().HealAll();
-    for (int at = 0; at < kEach; ++at) {
+    for (int at = 0; at < kGroupSize; ++at) {
       etcd_->process(at).running() ? etcd_->process(at).Signal(SIGCONT) : etcd_->Start(at);
     }
-    for (int at = 0; at < kEach; ++at) {
+    for (int at = 0; at < kGroupSize; ++at) {
       TestNode& node = cluster_.node(at);
       if (node.running()) {
         node.process().Signal(SIGCONT);
@@ -135,7 +137,7 @@ class EtcdFaultsTest : public testing::Test {
 
   // Reads all objects from the leader, stops it, and repeats. So each manager's own store is read.
   void ReadFromEveryManager() {
-    for (int round = 0; round < kEach; ++round) {
+    for (int round = 0; round < kGroupSize; ++round) {
       const int leader = Leader();
       ASSERT_TRUE(Eventually([&] { return load_->ReadAll(leader); }, 60s));
       ASSERT_TRUE(cluster_.node(leader).Stop());
@@ -149,7 +151,7 @@ class EtcdFaultsTest : public testing::Test {
   std::optional<ObjectLoad> load_;
 };
 
-TEST_F(EtcdFaultsTest, EveryAnswerIsRightWhateverFails) {
+TEST_F(EtcdFaultsTest, AnswersStayLinearizableUnderAllFaults) {
   const bool soak = std::getenv("SWARM_SOAK") != nullptr;
   std::vector<Fault> faults = Faults();
   if (!soak) std::erase_if(faults, [](const Fault& fault) { return fault.soak_only; });
@@ -158,7 +160,7 @@ TEST_F(EtcdFaultsTest, EveryAnswerIsRightWhateverFails) {
   const std::size_t rounds = soak ? 16 : 1;
   for (std::size_t round = 0; round < rounds; ++round) {
     std::shuffle(faults.begin(), faults.end(), random_);
-    for (const Fault& fault : faults) ASSERT_NO_FATAL_FAILURE(Suffer(fault)) << fault.name;
+    for (const Fault& fault : faults) ASSERT_NO_FATAL_FAILURE(InjectAndHeal(fault)) << fault.name;
     load_->Stop();
     ASSERT_EQ(load_->Contradictions(), "");
     if (round + 1 < rounds) load_->Start(2);

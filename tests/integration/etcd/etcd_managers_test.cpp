@@ -186,7 +186,7 @@ TEST(EtcdManagersTest, AFailedFirstStartCanBeRepeated) {
   EXPECT_TRUE(cluster.StartNode("b", "worker")) << "the cluster must still have its root CA's key";
 }
 
-TEST(EtcdManagersTest, AutolockReplacesTheKeysThatLayOpen) {
+TEST(EtcdManagersTest, AutolockReplacesTheKeysThatWereStoredUnencrypted) {
   const EtcdServers etcd;
   TestCluster cluster({.executor = "{use: sim}", .plugins = {etcd.Consensus()}}, AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));

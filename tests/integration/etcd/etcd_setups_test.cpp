@@ -20,7 +20,7 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-constexpr char kUnconfirmed[] = "Too few endpoints of etcd answer to confirm";
+constexpr char kUnconfirmedLog[] = "Too few endpoints of etcd answer to confirm";
 
 class EtcdSetupsTest : public testing::Test {
  protected:
@@ -38,10 +38,10 @@ class EtcdSetupsTest : public testing::Test {
     WriteText(files_ / "password", "right\n");
     return "user: swarmd, password_file: " + files_ / "password";
   }
-  static NodeOptions On(const std::string& consensus) {
+  static NodeOptions NodeWithConsensus(const std::string& consensus) {
     return {.executor = "{use: sim}", .plugins = {consensus}, .ctl_timeout = "5s"};
   }
-  static std::string At(const std::string& endpoints, const std::string& more = "") {
+  static std::string EtcdConsensus(const std::string& endpoints, const std::string& more = "") {
     return "consensus: {use: etcd, endpoints: [" + endpoints + "], " + more + "}";
   }
   static std::string Url(const EtcdServers& etcd, int member = 0) {
@@ -51,13 +51,13 @@ class EtcdSetupsTest : public testing::Test {
     const std::string label = "n=" + std::to_string(++writes_);
     return node.Ctl({"node", "update", node.name(), "--label", label}).code == 0;
   }
-  bool Writes(const TestNode& node) {
+  bool EventuallyWrites(const TestNode& node) {
     return Eventually([&] { return Write(node); }, 60s);
   }
-  static bool Says(const TestNode& node, const std::string& text) {
+  static bool AwaitLog(const TestNode& node, const std::string& text) {
     return Eventually([&] { return node.log().find(text) != std::string::npos; }, 60s);
   }
-  static std::string Stranger(const EtcdServers& etcd, int member = 0) {
+  static std::string StrangerWarning(const EtcdServers& etcd, int member = 0) {
     return "etcd at " + etcd.urls()[member] + " is a member of the etcd cluster";
   }
   static std::string Keys(const EtcdServers& etcd, int member = 0) {
@@ -83,51 +83,52 @@ class EtcdSetupsTest : public testing::Test {
   int writes_ = 0;
 };
 
-TEST_F(EtcdSetupsTest, AUserThatMayNotCompactIsFoundOutAtTheStart) {
+TEST_F(EtcdSetupsTest, AUserThatMayNotCompactIsDetectedAtStartup) {
   const EtcdServers etcd(quick_logins_);
   const std::string user = AddUser(etcd);
   // Compaction needs the role root from etcd 3.4.42, 3.5.28 and 3.6.9 on.
   const bool denied = etcd.Ctl({"--user=swarmd:right", "compact", "1"}).code != 0;
   TestCluster cluster({}, AtEnd::kKill);
-  const auto founder = [&](bool version3, const std::string& more) -> TestNode& {
+  const auto add_first_node = [&](bool version3, const std::string& more) -> TestNode& {
     Good(etcd.Ctl({"--user=root:root", "del", "--prefix", "/swarmd/"}));
-    NodeOptions options = On(etcd.Consensus(user + more));
+    NodeOptions options = NodeWithConsensus(etcd.Consensus(user + more));
     options.version3 = version3;
     options.ctl_timeout = "";
     return cluster.AddNodeWith(options);
   };
   const std::string cure = "--auto-compaction-retention";
 
-  TestNode& earlier = founder(false, "");
-  ASSERT_TRUE(earlier.Found());
-  ASSERT_TRUE(Writes(earlier));
-  EXPECT_EQ(denied ? Says(earlier, cure) : earlier.log().find(cure) != std::string::npos, denied);
+  TestNode& earlier = add_first_node(false, "");
+  ASSERT_TRUE(earlier.CreateCluster());
+  ASSERT_TRUE(EventuallyWrites(earlier));
+  EXPECT_EQ(denied ? AwaitLog(earlier, cure) : earlier.log().find(cure) != std::string::npos,
+            denied);
   earlier.Kill();
 
-  TestNode& current = founder(true, "");
+  TestNode& current = add_first_node(true, "");
   ASSERT_TRUE(current.Launch());
   const Finished init = current.Ctl({"init"});
   EXPECT_EQ(init.code != 0, denied);
   EXPECT_EQ(init.err.find(cure) != std::string::npos, denied) << init.err;
   current.Kill();
 
-  TestNode& by_the_guide = founder(true, ", compact: false");
-  ASSERT_TRUE(by_the_guide.Found());
+  TestNode& by_the_guide = add_first_node(true, ", compact: false");
+  ASSERT_TRUE(by_the_guide.CreateCluster());
   by_the_guide.Kill();
   Good(etcd.Ctl({"--user=root:root", "user", "grant-role", "swarmd", "root"}));
-  TestNode& root = founder(true, "");
-  ASSERT_TRUE(root.Found());
+  TestNode& root = add_first_node(true, "");
+  ASSERT_TRUE(root.CreateCluster());
   EXPECT_THAT(by_the_guide.log() + root.log(), Not(HasSubstr(cure)));
 }
 
 TEST_F(EtcdSetupsTest, AMemberThatWasInstalledAnewIsPassedOverAndNamed) {
   EtcdServers etcd({.members = 3});
-  TestCluster cluster(On(etcd.Consensus()), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(etcd.Consensus()), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   TestNode& a = cluster["a"];
   etcd.Reinstall(0);
   ASSERT_TRUE(etcd.AwaitHealth());
-  ASSERT_TRUE(Writes(a));
+  ASSERT_TRUE(EventuallyWrites(a));
 
   // Without a quorum, the running manager eventually tries the reinstalled etcd member, and waits.
   etcd.Kill(1);
@@ -140,11 +141,11 @@ TEST_F(EtcdSetupsTest, AMemberThatWasInstalledAnewIsPassedOverAndNamed) {
       60s));
   etcd.Start(1);
   etcd.Start(2);
-  ASSERT_TRUE(Writes(a));
+  ASSERT_TRUE(EventuallyWrites(a));
 
   ASSERT_TRUE(a.Stop());
   ASSERT_TRUE(a.Start());
-  EXPECT_TRUE(Says(a, Stranger(etcd)));
+  EXPECT_TRUE(AwaitLog(a, StrangerWarning(etcd)));
   ASSERT_TRUE(cluster.StartNode("b"));
   EXPECT_TRUE(cluster.AwaitManagers(2));
   EXPECT_EQ(Keys(etcd), "");
@@ -152,10 +153,10 @@ TEST_F(EtcdSetupsTest, AMemberThatWasInstalledAnewIsPassedOverAndNamed) {
 
 TEST_F(EtcdSetupsTest, ARunningManagerDoesNotMoveToAMemberThatWasRestoredAlone) {
   EtcdServers etcd({.members = 3});
-  TestCluster cluster(On(etcd.Consensus()), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(etcd.Consensus()), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   TestNode& a = cluster["a"];
-  ASSERT_TRUE(Writes(a));
+  ASSERT_TRUE(EventuallyWrites(a));
   // Freeze the manager, so that the snapshot has everything that the manager has seen.
   a.process().Signal(SIGSTOP);
   Good(etcd.Ctl({"snapshot", "save", files_ / "snapshot"}));
@@ -172,17 +173,17 @@ TEST_F(EtcdSetupsTest, ARunningManagerDoesNotMoveToAMemberThatWasRestoredAlone) 
   EXPECT_FALSE(Write(a));
   etcd.Start(0);
   etcd.Start(1);
-  ASSERT_TRUE(Writes(a));
-  EXPECT_THAT(a.log(), Not(HasSubstr(kUnconfirmed)));
+  ASSERT_TRUE(EventuallyWrites(a));
+  EXPECT_THAT(a.log(), Not(HasSubstr(kUnconfirmedLog)));
 }
 
-TEST_F(EtcdSetupsTest, AManagerThatStartsOnAMinorityNamesTheSilentEndpoints) {
+TEST_F(EtcdSetupsTest, AManagerThatStartsOnAMinorityNamesTheUnreachableEndpoints) {
   const EtcdServers etcd;
   const std::string silent = "http://" + FreeAddress();
   const std::string endpoints = "'" + silent + "', " + Url(etcd);
-  TestCluster cluster(On(At(endpoints)), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(EtcdConsensus(endpoints)), AtEnd::kKill);
 
-  NodeOptions options = On(At(endpoints));
+  NodeOptions options = NodeWithConsensus(EtcdConsensus(endpoints));
   options.version3 = true;
   options.ctl_timeout = "";
   TestNode& current = cluster.AddNodeWith(options);
@@ -191,19 +192,20 @@ TEST_F(EtcdSetupsTest, AManagerThatStartsOnAMinorityNamesTheSilentEndpoints) {
   EXPECT_EQ(Keys(etcd), "");
   current.Kill();
 
-  TestNode& earlier = cluster.AddNodeWith(On(At(endpoints)));
+  TestNode& earlier = cluster.AddNodeWith(NodeWithConsensus(EtcdConsensus(endpoints)));
   const auto warnings = [&] {
     return std::ranges::count_if(base::Split(earlier.log(), '\n'), [&](const std::string& line) {
-      return line.find(kUnconfirmed) != std::string::npos && line.find(silent) != std::string::npos;
+      return line.find(kUnconfirmedLog) != std::string::npos &&
+             line.find(silent) != std::string::npos;
     });
   };
-  ASSERT_TRUE(earlier.Found());
-  ASSERT_TRUE(Writes(earlier));
+  ASSERT_TRUE(earlier.CreateCluster());
+  ASSERT_TRUE(EventuallyWrites(earlier));
   ASSERT_TRUE(earlier.Stop());
-  const auto at_founding = warnings();
-  EXPECT_GT(at_founding, 0);
+  const auto at_creation = warnings();
+  EXPECT_GT(at_creation, 0);
   ASSERT_TRUE(earlier.Start());
-  EXPECT_TRUE(Eventually([&] { return warnings() > at_founding; }, 60s));
+  EXPECT_TRUE(Eventually([&] { return warnings() > at_creation; }, 60s));
 }
 
 TEST_F(EtcdSetupsTest, ABackupIsNotRestoredIntoALoneStranger) {
@@ -211,31 +213,35 @@ TEST_F(EtcdSetupsTest, ABackupIsNotRestoredIntoALoneStranger) {
   TestCluster cluster({.executor = "{use: sim}"}, AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   cluster["a"].GoodCtl({"cluster", "backup", files_ / "backup"});
-  NodeOptions options = On(At(Url(stranger) + ", 'http://" + FreeAddress() + "'"));
+  NodeOptions options =
+      NodeWithConsensus(EtcdConsensus(Url(stranger) + ", 'http://" + FreeAddress() + "'"));
   options.version3 = true;
   TestNode& restored = cluster.AddNodeWith(options);
   EXPECT_FALSE(restored.Start({"--restore", files_ / "backup"}));
-  EXPECT_TRUE(Says(restored, stranger.urls()[0] + " lacks this cluster's log"));
+  EXPECT_TRUE(AwaitLog(restored, stranger.urls()[0] + " lacks this cluster's log"));
   EXPECT_EQ(Keys(stranger), "");
 }
 
 TEST_F(EtcdSetupsTest, ALoneStrangerDoesNotRefuseAManagerThatJoins) {
   const EtcdServers etcd;
   const EtcdServers stranger;
-  TestCluster cluster(On(etcd.Consensus()), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(etcd.Consensus()), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
-  cluster.defaults() = On(At(Url(stranger) + ", 'http://" + FreeAddress() + "'"));
+  cluster.defaults() =
+      NodeWithConsensus(EtcdConsensus(Url(stranger) + ", 'http://" + FreeAddress() + "'"));
   EXPECT_FALSE(cluster.StartNode("b"));
   EXPECT_THAT(cluster["b"].log(), HasSubstr("too few endpoints of etcd answer"));
   EXPECT_THAT(cluster["b"].log(), Not(HasSubstr("holds no cluster to join")));
 }
 
-TEST_F(EtcdSetupsTest, AFounderChoosesTheEtcdOfMostEndpoints) {
+TEST_F(EtcdSetupsTest, ANewClusterUsesTheEtcdClusterWithMostEndpoints) {
   const EtcdServers stranger;
   const EtcdServers etcd({.members = 2});
-  TestCluster cluster(On(At(Url(stranger) + ", " + Url(etcd) + ", " + Url(etcd, 1))), AtEnd::kKill);
+  TestCluster cluster(
+      NodeWithConsensus(EtcdConsensus(Url(stranger) + ", " + Url(etcd) + ", " + Url(etcd, 1))),
+      AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
-  EXPECT_TRUE(Says(cluster["a"], Stranger(stranger)));
+  EXPECT_TRUE(AwaitLog(cluster["a"], StrangerWarning(stranger)));
   EXPECT_EQ(Keys(stranger), "");
 }
 
@@ -245,25 +251,28 @@ TEST_F(EtcdSetupsTest, AStrangerWithAnOldCopyOrWithOtherUsersIsPassedOver) {
   AddUser(locked);
   const EtcdServers etcd;
   copy.Kill(0);
-  TestCluster cluster(On(At(Url(copy) + ", " + Url(locked) + ", " + Url(etcd))), AtEnd::kKill);
+  TestCluster cluster(
+      NodeWithConsensus(EtcdConsensus(Url(copy) + ", " + Url(locked) + ", " + Url(etcd))),
+      AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   TestNode& a = cluster["a"];
-  EXPECT_TRUE(Says(a, "etcd at " + locked.urls()[0] + ": etcdserver: user name is empty"));
+  EXPECT_TRUE(AwaitLog(a, "etcd at " + locked.urls()[0] + ": etcdserver: user name is empty"));
   Good(etcd.Ctl({"snapshot", "save", files_ / "snapshot"}));
-  ASSERT_TRUE(Writes(a));
+  ASSERT_TRUE(EventuallyWrites(a));
   ASSERT_TRUE(a.Stop());
   copy.Reinstall(0, files_ / "snapshot");
   ASSERT_TRUE(copy.AwaitHealth());
 
   ASSERT_TRUE(a.Start());
-  EXPECT_TRUE(Says(a, Stranger(copy)));
-  EXPECT_TRUE(Writes(a));
+  EXPECT_TRUE(AwaitLog(a, StrangerWarning(copy)));
+  EXPECT_TRUE(EventuallyWrites(a));
 }
 
 TEST_F(EtcdSetupsTest, ALogThatNoEndpointHasIsLost) {
   const EtcdServers first;
   const EtcdServers second;
-  TestCluster cluster(On(At(Url(first) + ", " + Url(second))), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(EtcdConsensus(Url(first) + ", " + Url(second))),
+                      AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   ASSERT_TRUE(cluster["a"].Stop());
   Good(first.Ctl({"del", "--prefix", "/"}));
@@ -273,20 +282,22 @@ TEST_F(EtcdSetupsTest, ALogThatNoEndpointHasIsLost) {
 
 TEST_F(EtcdSetupsTest, ManagersWorkThroughEtcdsProxy) {
   EtcdServers etcd;
-  TestCluster cluster(On(At("'" + etcd.StartProxy() + "'")), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(EtcdConsensus("'" + etcd.StartProxy() + "'")),
+                      AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   EXPECT_TRUE(KeepsItsLease(etcd));
   ASSERT_TRUE(cluster.StartNode("b"));
   ASSERT_TRUE(cluster.AwaitManagers(2));
   cluster["a"].Kill();
-  EXPECT_TRUE(Writes(cluster["b"]));
+  EXPECT_TRUE(EventuallyWrites(cluster["b"]));
 }
 
 TEST_F(EtcdSetupsTest, ARefusalThroughTheProxyIsNoOutage) {
   EtcdServers etcd(quick_logins_);
   const std::string user = AddUser(etcd);
-  TestCluster cluster(On(At("'" + etcd.StartProxy() + "'", user + ", prefix: /other")),
-                      AtEnd::kKill);
+  TestCluster cluster(
+      NodeWithConsensus(EtcdConsensus("'" + etcd.StartProxy() + "'", user + ", prefix: /other")),
+      AtEnd::kKill);
   ASSERT_FALSE(cluster.StartNode("a"));
   EXPECT_THAT(cluster["a"].log(), HasSubstr("readwrite /other/v1/"));
   EXPECT_THAT(cluster["a"].log(), Not(HasSubstr("no endpoint of etcd answers")));
@@ -303,29 +314,29 @@ TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
   // If the proxy cannot renew the lease, it answers late, with a TTL below 600.
   const Finished renewed = Execute(renew + login + Words{"lease", "keep-alive", "--once", lease});
   const bool possible = renewed.out.find("TTL(600)") != std::string::npos;
-  TestCluster cluster(On(At("'" + proxy + "'", user)), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(EtcdConsensus("'" + proxy + "'", user)), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   EXPECT_TRUE(possible ? KeepsItsLease(etcd, login)
-                       : Says(cluster["a"], "name etcd's members as endpoints"));
+                       : AwaitLog(cluster["a"], "name etcd's members as endpoints"));
 }
 
 // The restored etcd has another cluster ID, and restarts the numbering of its entries.
 TEST_F(EtcdSetupsTest, ARunningManagerLogsInToARestoredEtcd) {
   EtcdServers etcd({.members = 3, .flags = quick_logins_.flags});
   const std::string user = AddUser(etcd);
-  TestCluster cluster(On(etcd.Consensus(user)), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(etcd.Consensus(user)), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   TestNode& a = cluster["a"];
-  for (int i = 0; i < 20; ++i) ASSERT_TRUE(Writes(a));
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(EventuallyWrites(a));
   ASSERT_TRUE(a.Stop());
   ASSERT_TRUE(a.Start());
-  ASSERT_TRUE(Writes(a));
+  ASSERT_TRUE(EventuallyWrites(a));
   // Freeze the manager, so that the snapshot has everything that the manager has seen.
   a.process().Signal(SIGSTOP);
   Good(etcd.Ctl({"--user=root:root", "snapshot", "save", files_ / "snapshot"}, 2));
   etcd.Restore(files_ / "snapshot");
   a.process().Signal(SIGCONT);
-  EXPECT_TRUE(Writes(a));
+  EXPECT_TRUE(EventuallyWrites(a));
 }
 
 }  // namespace

@@ -5,7 +5,7 @@ namespace {
 
 // Prints what a process can find out about its environment, except for values that differ between
 // any two containers, and except for the known differences in the executor's README.
-constexpr const char* kLook = R"sh(
+constexpr const char* kPrintEnvironment = R"sh(
   echo "arguments: $*"; echo "pid: $$"; id; pwd; umask; hostname; cat /etc/hostname
   env | sort
   grep -E '^(Cap|Seccomp:|NoNewPrivs|Groups)' /proc/self/status
@@ -98,9 +98,9 @@ std::vector<ComparisonRow> ControlGroupRows() {
 
 std::vector<ComparisonRow> ComparisonRows() {
   std::vector<ComparisonRow> rows = {
-      {"plain", "", kLook, ""},
-      {"fields", kManyKeys, kLook, ""},
-      {"terminal", "tty: true, stdin_open: true", kLook, ""},
+      {"plain", "", kPrintEnvironment, ""},
+      {"fields", kManyKeys, kPrintEnvironment, ""},
+      {"terminal", "tty: true, stdin_open: true", kPrintEnvironment, ""},
       {"home", "user: '1000:1000'", "echo $HOME", "/\n/\n/srv\n",
        "for user in 1234 web; do docker exec -u $user $C sh -c 'echo $HOME'; done"},
       {"mounted-home", "user: '1000', configs: [{source: users, target: /etc/passwd}]",

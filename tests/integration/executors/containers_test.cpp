@@ -55,13 +55,13 @@ class ContainersTest : public testing::Test {
         node_.folder() / "run" + "\"}]\n"))
         << node_.log();
   }
-  void Do(const Words& arguments) {
+  void ExpectCtl(const Words& arguments) {
     const Finished done = node_.Ctl(arguments);
     ASSERT_EQ(done.code, 0) << done.out << done.err << node_.log();
   }
   void LoadImage() {
     WriteText(node_.folder() / "image.tar", ImageArchive());
-    Do({"image", "load", node_.folder() / "image.tar"});
+    ExpectCtl({"image", "load", node_.folder() / "image.tar"});
   }
   std::string OutputOf(const std::string& service) {
     std::string out;
@@ -72,7 +72,7 @@ class ContainersTest : public testing::Test {
     return out;
   }
   void RemoveServices(const Words& names) {
-    for (const std::string& name : names) Do({"service", "remove", "--wait", name});
+    for (const std::string& name : names) ExpectCtl({"service", "remove", "--wait", name});
   }
 
   // Creates a service of one task that runs the script, and then waits for its stop signal.
@@ -80,7 +80,7 @@ class ContainersTest : public testing::Test {
     more.insert(more.begin(),
                 {"service", "create", "--name", name, "--image", "look:1", "--wait", "--command",
                  "sh,-c,trap exit USR1; " + script + "; sleep 999 & wait"});
-    Do(more);
+    ExpectCtl(more);
   }
 
   std::string other_plugins_ = "  components: [{use: defaults}, {use: images}]\n";
@@ -93,9 +93,9 @@ TEST_F(ContainersTest, AContainerWithoutNetworksAnswersAtItsPortAndOutlivesTheNo
   ASSERT_NO_FATAL_FAILURE(LoadImage());
   const std::string port = std::to_string(FreePort() % 1000 + 8000);
   ASSERT_NO_FATAL_FAILURE(
-      Do({"service", "create", "--name", "web", "--image", "look:1", "--wait", "--command",
-          "sh,-c,echo $RANDOM$RANDOM > /tmp/id; httpd -f -h /tmp & trap exit USR1; wait",
-          "--publish", "mode=host,target=80,published=" + port}));
+      ExpectCtl({"service", "create", "--name", "web", "--image", "look:1", "--wait", "--command",
+                 "sh,-c,echo $RANDOM$RANDOM > /tmp/id; httpd -f -h /tmp & trap exit USR1; wait",
+                 "--publish", "mode=host,target=80,published=" + port}));
   const auto fetch = [&] {
     return Execute({"curl", "-sf", "--noproxy", "*", "-m", "2", "http://127.0.0.1:" + port + "/id"})
         .out;
@@ -111,7 +111,7 @@ TEST_F(ContainersTest, AContainerWithoutNetworksAnswersAtItsPortAndOutlivesTheNo
   EXPECT_EQ(node_.Ctl({"task", "ls", "-q"}).out, tasks);
 
   // The old task frees the port for the new one.
-  ASSERT_NO_FATAL_FAILURE(Do({"service", "update", "web", "--force", "--wait"}));
+  ASSERT_NO_FATAL_FAILURE(ExpectCtl({"service", "update", "web", "--force", "--wait"}));
   EXPECT_TRUE(Eventually([&] {
     const std::string next = fetch();
     return !next.empty() && next != first;
@@ -139,15 +139,15 @@ TEST_F(ContainersTest, AChangeOfExecutorKeepsTheDataAndRunsNoTaskTwice) {
   CreateService("web", "trap 'echo end >> /turns; exit' TERM; echo start >> /turns",
                 {"--restart-delay", "0s", "--mount", "type=bind,target=/turns,source=" + turns});
   ASSERT_TRUE(Eventually([&] { return ReadText(turns) == "start\n"; }));
-  Do({"service", "update", "db", "--replicas", "0", "--wait"});
-  Do({"volume", "export", "data", node_.folder() / "data.tar"});
+  ExpectCtl({"service", "update", "db", "--replicas", "0", "--wait"});
+  ExpectCtl({"volume", "export", "data", node_.folder() / "data.tar"});
 
   ASSERT_TRUE(node_.Stop());
   ASSERT_NO_FATAL_FAILURE(Start());
   EXPECT_TRUE(Eventually([&] { return ReadText(turns) == "start\nend\nstart\n"; }))
       << ReadText(turns) << node_.log();
-  Do({"volume", "import", "data", node_.folder() / "data.tar"});
-  Do({"service", "update", "db", "--replicas", "1", "--wait"});
+  ExpectCtl({"volume", "import", "data", node_.folder() / "data.tar"});
+  ExpectCtl({"service", "update", "db", "--replicas", "1", "--wait"});
   EXPECT_TRUE(Eventually([&] {
     return ReadText(node_.state() + "/executor-oci/volumes/data/table") == "row\nrow\n";
   }));
@@ -164,7 +164,7 @@ TEST_F(ContainersTest, AContainerHasAClusterVolume) {
                    "}]\n";
   ASSERT_NO_FATAL_FAILURE(Start());
   ASSERT_NO_FATAL_FAILURE(LoadImage());
-  ASSERT_NO_FATAL_FAILURE(Do({"volume", "create", "data", "--driver", "folders"}));
+  ASSERT_NO_FATAL_FAILURE(ExpectCtl({"volume", "create", "data", "--driver", "folders"}));
   ASSERT_NO_FATAL_FAILURE(CreateService("app", "echo here > /mnt/visitors",
                                         {"--mount", "type=cluster,source=data,target=/mnt"}));
   EXPECT_TRUE(
@@ -219,8 +219,8 @@ TEST_F(ContainersTest, AFullDiskEndsNoContainerAndNewOnesStartWhenThereIsSpace) 
   disk.Fill();
   WriteText(shared / "full", "");
   ASSERT_TRUE(Eventually([&] { return std::filesystem::exists(shared / "refused"); }));
-  ASSERT_NO_FATAL_FAILURE(
-      Do({"service", "create", "--name", "late", "--image", "look:1", "--restart-delay", "200ms"}));
+  ASSERT_NO_FATAL_FAILURE(ExpectCtl(
+      {"service", "create", "--name", "late", "--image", "look:1", "--restart-delay", "200ms"}));
   std::string tasks;
   EXPECT_TRUE(Eventually([&] {
     tasks = node_.Ctl({"service", "ps", "late", "--all", "--no-trunc"}).out;

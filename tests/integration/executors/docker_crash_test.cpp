@@ -6,7 +6,7 @@
 namespace swarm::test {
 namespace {
 
-TEST(DockerCrashTest, KilledManagersKeepWhatTheyAcknowledgedAndWhatRuns) {
+TEST(DockerCrashTest, KilledManagersKeepAcknowledgedWritesAndRunningContainers) {
   if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
   TestCluster cluster(ContainerNode());
   TestNode& node = cluster.AddNode();

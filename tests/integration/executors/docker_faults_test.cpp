@@ -16,15 +16,15 @@ class DockerFaultsTest : public ::testing::Test {
   void SetUp() override {
     if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
   }
-  void Begin(const std::vector<std::string>& engine_arguments = {}) {
+  void StartNodeAndService(const std::vector<std::string>& engine_arguments = {}) {
     cluster_ = std::make_unique<TestCluster>(ContainerNode(engine_arguments));
     node_ = &cluster_->AddNode();
     ASSERT_TRUE(node_->Start()) << node_->log();
     const Finished created = node_->Ctl(CreateService("web", 3));
     ASSERT_EQ(created.code, 0) << created.err;
-    ASSERT_TRUE(Runs(3)) << node_->log();
+    ASSERT_TRUE(AwaitReplicas(3)) << node_->log();
   }
-  bool Runs(std::size_t replicas) {
+  bool AwaitReplicas(std::size_t replicas) {
     return Eventually(
         [&] {
           return node_->TasksIn("RUNNING") == static_cast<int>(replicas) &&
@@ -51,7 +51,7 @@ class DockerFaultsTest : public ::testing::Test {
 };
 
 TEST_F(DockerFaultsTest, TasksThatOutliveTheirEnginesRestartAreKept) {
-  ASSERT_NO_FATAL_FAILURE(Begin({"--live-restore"}));
+  ASSERT_NO_FATAL_FAILURE(StartNodeAndService({"--live-restore"}));
   const auto containers = RunningContainers(node_->engine(), "web");
   const auto tasks = RunningTasks();
   for (const bool crash : {true, false}) {
@@ -61,7 +61,7 @@ TEST_F(DockerFaultsTest, TasksThatOutliveTheirEnginesRestartAreKept) {
     EXPECT_TRUE(Eventually([&] { return Tasks(*node_, "web").size() >= (crash ? 4u : 3u); }));
     EXPECT_EQ(node_->TasksIn("FAILED"), 0);
     ASSERT_TRUE(node_->engine().Start()) << node_->engine().log();
-    EXPECT_TRUE(Runs(crash ? 4 : 3)) << node_->log();
+    EXPECT_TRUE(AwaitReplicas(crash ? 4 : 3)) << node_->log();
   }
   const auto now = RunningContainers(node_->engine(), "web");
   std::size_t kept = 0;
@@ -72,11 +72,11 @@ TEST_F(DockerFaultsTest, TasksThatOutliveTheirEnginesRestartAreKept) {
 }
 
 TEST_F(DockerFaultsTest, TasksThatEndedWithTheirEngineAreReplaced) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
+  ASSERT_NO_FATAL_FAILURE(StartNodeAndService());
   const auto containers = RunningContainers(node_->engine(), "web");
   node_->engine().Stop();
   ASSERT_TRUE(node_->engine().Start()) << node_->engine().log();
-  EXPECT_TRUE(Runs(3)) << node_->log();
+  EXPECT_TRUE(AwaitReplicas(3)) << node_->log();
   for (const std::string& id : RunningContainers(node_->engine(), "web"))
     EXPECT_FALSE(containers.contains(id));
   // The replacement tasks waited, instead of failing on an engine that was shutting down.
@@ -87,7 +87,7 @@ TEST_F(DockerFaultsTest, TasksThatEndedWithTheirEngineAreReplaced) {
 }
 
 TEST_F(DockerFaultsTest, AHungEngineFailsNothingAndGoesOn) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
+  ASSERT_NO_FATAL_FAILURE(StartNodeAndService());
   const auto containers = RunningContainers(node_->engine(), "web");
   node_->engine().Freeze();
   ASSERT_EQ(node_->Ctl({"service", "update", "web", "--replicas", "5"}).code, 0);
@@ -95,7 +95,7 @@ TEST_F(DockerFaultsTest, AHungEngineFailsNothingAndGoesOn) {
   EXPECT_FALSE(Eventually([&] { return node_->TasksIn("FAILED") > 0; }, 8s));
   EXPECT_EQ(node_->TasksIn("RUNNING"), 3);
   node_->engine().Thaw();
-  EXPECT_TRUE(Runs(5)) << node_->log();
+  EXPECT_TRUE(AwaitReplicas(5)) << node_->log();
   const auto now = RunningContainers(node_->engine(), "web");
   for (const std::string& id : containers) EXPECT_TRUE(now.contains(id));
   ExpectRemovable();
@@ -108,7 +108,7 @@ TEST_F(DockerFaultsTest, AManagerThatStartsBeforeItsEngineWaitsForIt) {
   ASSERT_TRUE(node_->Start()) << node_->log();
   ASSERT_EQ(node_->Ctl(CreateService("web", 2)).code, 0);
   ASSERT_TRUE(node_->engine().Start()) << node_->engine().log();
-  EXPECT_TRUE(Runs(2)) << node_->log();
+  EXPECT_TRUE(AwaitReplicas(2)) << node_->log();
   ExpectRemovable();
 }
 
@@ -121,10 +121,10 @@ class DockerDiskFullTest : public DockerFaultsTest {
   std::unique_ptr<SmallDisk> disk_;
 };
 
-TEST_F(DockerDiskFullTest, TheTaskSaysSoAndIsReplacedUntilThereIsSpace) {
+TEST_F(DockerDiskFullTest, TasksAreRejectedWithTheReasonUntilThereIsSpace) {
   disk_ = std::make_unique<SmallDisk>(folder_ / "data", "100m");
   ASSERT_TRUE(disk_->mounted());
-  ASSERT_NO_FATAL_FAILURE(Begin({"--data-root", folder_ / "data"}));
+  ASSERT_NO_FATAL_FAILURE(StartNodeAndService({"--data-root", folder_ / "data"}));
   const auto containers = RunningContainers(node_->engine(), "web");
   disk_->Fill();
   ASSERT_EQ(node_->Ctl({"service", "update", "web", "--replicas", "5"}).code, 0);
@@ -144,7 +144,7 @@ TEST_F(DockerDiskFullTest, TheTaskSaysSoAndIsReplacedUntilThereIsSpace) {
   EXPECT_EQ(RunningContainers(node_->engine(), "web"), containers)
       << "running containers must not be touched";
   disk_->Free();
-  EXPECT_TRUE(Runs(5)) << node_->log();
+  EXPECT_TRUE(AwaitReplicas(5)) << node_->log();
   ExpectRemovable();
 }
 

@@ -35,7 +35,7 @@ class DockerServiceTest : public ::testing::Test {
     const Finished created = node_->Ctl(CreateService("web", replicas, more));
     ASSERT_EQ(created.code, 0) << created.err;
   }
-  static bool Runs(std::size_t replicas) {
+  static bool AwaitReplicas(std::size_t replicas) {
     return Eventually([&] {
       return node_->TasksIn("RUNNING") == static_cast<int>(replicas) &&
              RunningContainers(node_->engine(), "web").size() == replicas;
@@ -59,11 +59,11 @@ class DockerServiceTest : public ::testing::Test {
 
 TEST_F(DockerServiceTest, IsCreatedScaledUpdatedAndRemoved) {
   Create(2);
-  EXPECT_TRUE(Runs(2)) << node_->log();
+  EXPECT_TRUE(AwaitReplicas(2)) << node_->log();
   ASSERT_EQ(node_->Ctl({"service", "update", "web", "--replicas", "4"}).code, 0);
-  EXPECT_TRUE(Runs(4)) << node_->log();
+  EXPECT_TRUE(AwaitReplicas(4)) << node_->log();
   ASSERT_EQ(node_->Ctl({"service", "update", "web", "--replicas", "1"}).code, 0);
-  EXPECT_TRUE(Runs(1)) << node_->log();
+  EXPECT_TRUE(AwaitReplicas(1)) << node_->log();
 
   ASSERT_TRUE(node_->engine().MakeImage("busybox:2", "2"));
   const auto before = RunningContainers(node_->engine(), "web");
@@ -78,7 +78,7 @@ TEST_F(DockerServiceTest, IsCreatedScaledUpdatedAndRemoved) {
 
 TEST_F(DockerServiceTest, AContainerIsNamedAndLabelledAsDockerDoes) {
   Create(1);
-  ASSERT_TRUE(Runs(1)) << node_->log();
+  ASSERT_TRUE(AwaitReplicas(1)) << node_->log();
   const std::string task = TaskIn("RUNNING");
   const auto containers = node_->engine().Containers({"com.docker.swarm.task.id=" + task});
   ASSERT_EQ(containers.size(), 1u);
@@ -104,7 +104,7 @@ TEST_F(DockerServiceTest, ExitCodesAreReported) {
 
 TEST_F(DockerServiceTest, AKilledContainerIsReplaced) {
   Create(1);
-  ASSERT_TRUE(Runs(1)) << node_->log();
+  ASSERT_TRUE(AwaitReplicas(1)) << node_->log();
   const auto before = RunningContainers(node_->engine(), "web");
   ASSERT_EQ(node_->engine().Docker({"kill", *before.begin()}).code, 0);
   EXPECT_TRUE(Eventually([&] {
@@ -113,14 +113,14 @@ TEST_F(DockerServiceTest, AKilledContainerIsReplaced) {
   })) << node_->log();
 }
 
-TEST_F(DockerServiceTest, AnImageThatIsNowhereRejectsTheTask) {
+TEST_F(DockerServiceTest, AMissingImageRejectsTheTask) {
   Create(1, {"--image", "127.0.0.1:1/nothing:here", "--restart-delay", "1m", "--args", "serve"});
   const std::string rejected = TaskIn("REJECTED");
   ASSERT_NE(rejected, "") << node_->log();
   EXPECT_THAT(TaskField(*node_, rejected, "Error"), HasSubstr("127.0.0.1:1"));
 }
 
-TEST_F(DockerServiceTest, ATaskRunsOnceHealthyAndIsReplacedWhenItSickens) {
+TEST_F(DockerServiceTest, ATaskRunsOnceHealthyAndIsReplacedWhenUnhealthy) {
   ASSERT_TRUE(node_->engine().MakeImage(
       "healthy:1", "1",
       "HEALTHCHECK --interval=200ms --timeout=5s --start-period=1m --retries=1 CMD test -e "
@@ -151,7 +151,7 @@ TEST_F(DockerServiceTest, ATaskRunsOnceHealthyAndIsReplacedWhenItSickens) {
     return second.size() == 1 && second != first;
   })) << node_->log();
   ASSERT_EQ(node_->engine().Docker({"exec", *second.begin(), "touch", "/tmp/well"}).code, 0);
-  EXPECT_TRUE(Runs(1)) << node_->log();
+  EXPECT_TRUE(AwaitReplicas(1)) << node_->log();
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ class ExternalExecutorTest : public testing::Test {
     }
     return out;
   }
-  static bool Runs(int pid) {
+  static bool ProcessIsAlive(int pid) {
     const std::string stat = ReadText("/proc/" + std::to_string(pid) + "/stat");
     return !stat.empty() && stat.find(") Z ") == std::string::npos;
   }
@@ -175,7 +175,8 @@ TEST_P(PythonTemplateTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
         },
         60s));
     EXPECT_EQ(TasksOf(node, "clock"), tasks);
-    for (const auto& [id, row] : tasks) EXPECT_TRUE(Runs(std::stoi(row.substr(row.rfind(' ')))));
+    for (const auto& [id, row] : tasks)
+      EXPECT_TRUE(ProcessIsAlive(std::stoi(row.substr(row.rfind(' ')))));
   };
   expect_same_tasks();
 
@@ -204,14 +205,14 @@ TEST_P(PythonTemplateTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
   ASSERT_GT(last, 0);
   ASSERT_EQ(kill(last, SIGSTOP), 0);
   node.Kill();
-  EXPECT_TRUE(Eventually([&] { return !Runs(last); }, 60s));
+  EXPECT_TRUE(Eventually([&] { return !ProcessIsAlive(last); }, 60s));
   ASSERT_TRUE(node.StartAsEntered());
   expect_same_tasks();
 
   node.GoodCtl({"service", "rm", "clock"});
   for (const auto& [id, row] : tasks) {
     const int pid = std::stoi(row.substr(row.rfind(' ')));
-    EXPECT_TRUE(Eventually([pid] { return !Runs(pid); }, 60s));
+    EXPECT_TRUE(Eventually([pid] { return !ProcessIsAlive(pid); }, 60s));
   }
 }
 
@@ -242,7 +243,7 @@ TEST_F(ExternalExecutorTest, ATaskWhoseProgramIsNoLongerConfiguredDoesNotRunTwic
   EXPECT_EQ(TasksOf(node, "nap").size(), 2U);
 }
 
-TEST_F(ExternalExecutorTest, AWorkerHasSeveralAndSaysWhichIsNotReady) {
+TEST_F(ExternalExecutorTest, AWorkerRunsSeveralProgramsAndReportsTheBrokenOne) {
   TestCluster cluster({.executor = "{use: sim}"});
   ASSERT_TRUE(cluster.StartNode("m"));
   TestNode& manager = cluster["m"];

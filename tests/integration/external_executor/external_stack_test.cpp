@@ -69,7 +69,7 @@ class ExternalStackTest : public testing::Test {
   static bool HasMounts(const std::string& task) {
     return Execute({"sh", "-c", "ls -d /run/swarmd/external.*/" + task}).code == 0;
   }
-  void CreateRooted() {
+  void CreateServiceWithImage() {
     LoadImage("pages:1",
               R"({"Cmd": ["httpd", "-f", "-p", "8000"], "User": "1000", "WorkingDir": "/data",
         "Env": ["PATH=/bin", "FROM=image"], "Volumes": {"/data": {}}})");
@@ -135,7 +135,7 @@ TEST_F(ExternalStackTest, ServicesFindEachOtherAndAnUpdateLosesNoRequest) {
 
 TEST_F(ExternalStackTest, ATaskGetsItsImageAndKeepsItsVolumeOverAReboot) {
   ASSERT_TRUE(cluster_.StartNode("w", "worker"));
-  ASSERT_NO_FATAL_FAILURE(CreateRooted());
+  ASSERT_NO_FATAL_FAILURE(CreateServiceWithImage());
   EXPECT_EQ(manager().GoodCtl(
                 {"exec", "pages", "--", "sh", "-c", "echo written > file; id -u; echo $FROM"}),
             "1000\nimage\n");
@@ -162,7 +162,7 @@ TEST_F(ExternalStackTest, ATaskGetsItsImageAndKeepsItsVolumeOverAReboot) {
 
 TEST_F(ExternalStackTest, ATaskThatWasRemovedWhileItsNodeWasAwayLeavesNothing) {
   ASSERT_TRUE(cluster_.StartNode("w", "worker"));
-  ASSERT_NO_FATAL_FAILURE(CreateRooted());
+  ASSERT_NO_FATAL_FAILURE(CreateServiceWithImage());
   const std::string task = RunningTask("pages");
   ASSERT_TRUE(worker().Stop());
   manager().GoodCtl({"service", "rm", "pages"});
@@ -177,7 +177,7 @@ TEST_F(ExternalStackTest, ATaskThatWasRemovedWhileItsNodeWasAwayLeavesNothing) {
 TEST_F(ExternalStackTest, ATaskKeepsItsNetworkIfSwarmdHasItsOwnMounts) {
   cluster_.defaults().prefix = {"unshare", "--mount"};
   ASSERT_TRUE(cluster_.StartNode("w", "worker"));
-  ASSERT_NO_FATAL_FAILURE(CreateRooted());
+  ASSERT_NO_FATAL_FAILURE(CreateServiceWithImage());
   const std::string task = RunningTask("pages");
   ASSERT_TRUE(worker().Stop() && worker().StartAsEntered());
   const std::string mounts = "/proc/" + std::to_string(worker().process().pid()) + "/mounts";

@@ -62,7 +62,7 @@ class AllocationInteropTest : public ::testing::Test {
     ASSERT_TRUE(ours_.cluster.Enter(*ours_.manager));
     ASSERT_TRUE(ours_.cluster.Enter(*ours_.engine, "worker"));
     docker_.manager = docker_.engine = &docker_.cluster.AddEngine(/*newest=*/true);
-    ASSERT_TRUE(docker_.engine->Found());
+    ASSERT_TRUE(docker_.engine->CreateCluster());
   }
   void Both(const std::vector<std::string>& arguments) {
     ours_.manager->GoodCtl(arguments);

@@ -102,7 +102,7 @@ TEST_F(MixedManagersTest, EachOfThemLeadsInTurn) {
   TestEngine& engine = group_.AddEngine(/*newest=*/true);
   TestNode& first = group_.AddNodeWith(BesideEngines("m1"));
   TestNode& second = group_.AddNodeWith(BesideEngines("m2"));
-  ASSERT_TRUE(first.Found()) << first.log();
+  ASSERT_TRUE(first.CreateCluster()) << first.log();
   const std::string token = JoinToken(first, "manager");
   ASSERT_TRUE(second.Join(first.address(), token)) << second.log();
   ASSERT_TRUE(engine.Join(first.address(), token)) << engine.log();
@@ -149,7 +149,7 @@ TEST_F(MixedManagersTest, EachOfThemLeadsInTurn) {
 
 TEST_F(MixedManagersTest, EachCatchesUpFromTheOthersSnapshots) {
   TestEngine& engine = group_.AddEngine();
-  ASSERT_TRUE(engine.Found()) << engine.log();
+  ASSERT_TRUE(engine.CreateCluster()) << engine.log();
   // Nothing is kept in the log besides what a snapshot does not have yet.
   const auto swarm = engine.engine().Call(engine::Request::Get("/swarm"));
   ASSERT_TRUE(swarm.ok()) << swarm.status;

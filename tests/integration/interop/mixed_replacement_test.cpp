@@ -12,14 +12,14 @@ namespace swarm::test {
 namespace {
 
 // Requests the service from every engine in a loop.
-class Visitor {
+class BackgroundClient {
  public:
-  explicit Visitor(std::vector<std::string> addresses) : addresses_(std::move(addresses)) {
+  explicit BackgroundClient(std::vector<std::string> addresses) : addresses_(std::move(addresses)) {
     thread_ = std::thread([this] {
       while (!end_) Round();
     });
   }
-  ~Visitor() {
+  ~BackgroundClient() {
     end_ = true;
     thread_.join();
   }
@@ -54,7 +54,7 @@ class MixedReplacementTest : public ::testing::Test {
     for (const bool newest : {false, true, false}) engines_.push_back(&group_.AddEngine(newest));
     for (const char* name : {"m1", "m2", "m3"})
       ours_.push_back(&group_.AddNodeWith(BesideEngines(name)));
-    ASSERT_TRUE(engines_[0]->Found()) << engines_[0]->log();
+    ASSERT_TRUE(engines_[0]->CreateCluster()) << engines_[0]->log();
     // Lengthen the heartbeat period. Otherwise a leading engine would replace the tasks of a
     // demoted engine after 15 seconds.
     const Finished updated =
@@ -98,7 +98,7 @@ class MixedReplacementTest : public ::testing::Test {
                                                   "/"});
     ASSERT_EQ(created.code, 0) << created.err;
     for (TestEngine* engine : engines_) {
-      ASSERT_TRUE(Eventually([&] { return Visitor::Ask(engine->engine().ip()); }, 60s))
+      ASSERT_TRUE(Eventually([&] { return BackgroundClient::Ask(engine->engine().ip()); }, 60s))
           << engine->log();
     }
   }
@@ -145,7 +145,7 @@ TEST_F(MixedReplacementTest, ManagersAreReplacedOneByOneAndBack) {
   addresses.reserve(engines_.size());
   for (TestEngine* engine : engines_) addresses.push_back(engine->engine().ip());
   const std::set<std::string> containers = Containers();
-  Visitor visitor(addresses);
+  BackgroundClient visitor(addresses);
 
   std::vector<std::string> our_ids;
   for (int i = 0; i < 3; ++i) {

@@ -26,22 +26,22 @@ class MixedServicesTest : public ::testing::Test {
     if (DockerEngine::Unavailable()) return;
     group_ = std::make_unique<TestCluster>(NodeOptions{}, AtEnd::kKill);
     theirs_ = &group_->AddEngine(/*newest=*/true);
-    below_ = std::make_unique<DockerEngine>(NewestRelease());
+    our_engine_ = std::make_unique<DockerEngine>(NewestRelease());
     std::vector<std::string> mapping;
     if (NewestRelease() == EngineRelease::kNewer) mapping = {"--userns-remap", "daemon"};
-    ASSERT_TRUE(below_->Start(mapping)) << below_->log();
+    ASSERT_TRUE(our_engine_->Start(mapping)) << our_engine_->log();
     NodeOptions options = BesideEngines("m1");
-    options.executor = "{use: docker, default: true, engine: \"" + below_->address() +
+    options.executor = "{use: docker, default: true, engine: \"" + our_engine_->address() +
                        "\", pull: missing, reconnect_maximum: 1s, payload_dir: \"" +
-                       below_->folder() + "/payload\"}";
+                       our_engine_->folder() + "/payload\"}";
     ours_ = &group_->AddNodeWith(options);
-    ASSERT_TRUE(ours_->Found()) << ours_->log();
+    ASSERT_TRUE(ours_->CreateCluster()) << ours_->log();
     ASSERT_TRUE(theirs_->Join(ours_->address(), JoinToken(*ours_, "manager"))) << theirs_->log();
     ASSERT_TRUE(group_->AwaitManagers(2)) << group_->Logs();
   }
   static void TearDownTestSuite() {
     group_.reset();
-    below_.reset();
+    our_engine_.reset();
   }
   void SetUp() override {
     if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
@@ -57,7 +57,8 @@ class MixedServicesTest : public ::testing::Test {
     EXPECT_TRUE(
         Eventually([] { return ours_->Ctl({"task", "ls", "--all", "-q"}).out.empty(); }, 60s))
         << ours_->Ctl({"task", "ls", "--all"}).out;
-    EXPECT_TRUE(Eventually([] { return below_->Containers().empty(); })) << "containers are left";
+    EXPECT_TRUE(Eventually([] { return our_engine_->Containers().empty(); }))
+        << "containers are left";
     Docker("network prune --force");
   }
 
@@ -90,18 +91,18 @@ class MixedServicesTest : public ::testing::Test {
     return Lines(Docker("service ps -q --no-trunc --filter desired-state=running " + service));
   }
   // Returns the ID of the service's container on our node, or "" unless there is exactly one.
-  static std::string ContainerBelow(const std::string& service) {
-    const auto found = below_->Containers({"com.docker.swarm.service.name=" + service});
+  static std::string ContainerOnOurNode(const std::string& service) {
+    const auto found = our_engine_->Containers({"com.docker.swarm.service.name=" + service});
     return found.size() == 1 ? found[0]["Id"].get<std::string>() : "";
   }
-  static std::string InsideBelow(const std::string& service, const std::string& command) {
-    return DockerOf(*below_, "exec " + ContainerBelow(service) + " " + command).out;
+  static std::string ExecOnOurNode(const std::string& service, const std::string& command) {
+    return DockerOf(*our_engine_, "exec " + ContainerOnOurNode(service) + " " + command).out;
   }
 
   static constexpr const char* kOnOurs = "--constraint node.hostname==m1 ";
   static constexpr const char* kOnTheirs = "--constraint node.hostname!=m1 ";
   inline static std::unique_ptr<TestCluster> group_;
-  inline static std::unique_ptr<DockerEngine> below_;
+  inline static std::unique_ptr<DockerEngine> our_engine_;
   inline static TestEngine* theirs_ = nullptr;
   inline static TestNode* ours_ = nullptr;
 };
@@ -158,18 +159,18 @@ TEST_F(MixedServicesTest, TmpfsMountsHaveTheirSizeAndModeOnOurNode) {
   Create("memory", std::string(kOnOurs) +
                        "--mount type=tmpfs,target=/sized,tmpfs-size=16m,tmpfs-mode=1750 "
                        "--mount type=tmpfs,target=/plain");
-  const std::string mounts = InsideBelow("memory", "mount");
+  const std::string mounts = ExecOnOurNode("memory", "mount");
   EXPECT_THAT(mounts, testing::ContainsRegex("/sized type tmpfs .*size=16384k.*mode=1750"));
   EXPECT_THAT(mounts, HasSubstr("/plain type tmpfs"));
 }
 
-TEST_F(MixedServicesTest, ANetworkThatANodeConfiguresIsMadeOnOurNode) {
-  ASSERT_EQ(DockerOf(*below_, "network create --config-only --subnet 10.62.130.0/24 local").code,
-            0);
+TEST_F(MixedServicesTest, AConfigFromNetworkUsesOurNodesLocalConfiguration) {
+  ASSERT_EQ(
+      DockerOf(*our_engine_, "network create --config-only --subnet 10.62.130.0/24 local").code, 0);
   Good("network create --config-only --subnet 10.62.131.0/24 local");
   Good("network create --scope swarm --driver bridge --config-from local shared");
   Create("placed", std::string(kOnOurs) + "--network shared");
-  EXPECT_THAT(InsideBelow("placed", "ip addr"), HasSubstr("10.62.130."));
+  EXPECT_THAT(ExecOnOurNode("placed", "ip addr"), HasSubstr("10.62.130."));
 }
 
 // This must hold even if the client polls between two tasks, and only the ports differ.
@@ -193,7 +194,7 @@ TEST_F(MixedServicesTest, OurClientScalesAServiceOfDockersWithoutReplacingTasks)
   EXPECT_THAT(after, IsSupersetOf(before));
 }
 
-TEST_F(MixedServicesTest, AReasonThatIsNotUtf8IsTakenAndTheServiceCanBeRemoved) {
+TEST_F(MixedServicesTest, ANonUtf8TaskErrorIsAcceptedAndTheServiceCanBeRemoved) {
   ASSERT_TRUE(CreateRejected(*theirs_, "full"));
   EXPECT_TRUE(Eventually([] {
     return Docker("service ps --no-trunc full").out.find("no space left on device") !=
@@ -205,18 +206,18 @@ TEST_F(MixedServicesTest, AReasonThatIsNotUtf8IsTakenAndTheServiceCanBeRemoved) 
 TEST_F(MixedServicesTest, ASecretBelongsToTheContainersUserOnOurNode) {
   CreateSecret("words");
   Create("reader", std::string(kOnOurs) + "--secret source=words,target=words,mode=0400");
-  EXPECT_EQ(InsideBelow("reader", "cat /run/secrets/words"), "hidden words");
-  EXPECT_EQ(InsideBelow("reader", "stat -c %u:%g:%a /run/secrets/words"), "0:0:400\n");
+  EXPECT_EQ(ExecOnOurNode("reader", "cat /run/secrets/words"), "hidden words");
+  EXPECT_EQ(ExecOnOurNode("reader", "stat -c %u:%g:%a /run/secrets/words"), "0:0:400\n");
 }
 
 TEST_F(MixedServicesTest, WhatIsRemovedWhileOurEngineIsAwayIsGoneOnceItIsBack) {
-  ASSERT_TRUE(below_->MakeImage("holding:latest", "1", "VOLUME /held"));
+  ASSERT_TRUE(our_engine_->MakeImage("holding:latest", "1", "VOLUME /held"));
   CreateSecret("words");
   Create("held", std::string(kOnOurs) + "--replicas 2 --secret words", "holding:latest serve");
   const auto held = [] {
-    return below_->Containers().size() + Lines(DockerOf(*below_, "volume ls -q")).size();
+    return our_engine_->Containers().size() + Lines(DockerOf(*our_engine_, "volume ls -q")).size();
   };
-  const std::string payload = below_->folder() + "/payload";
+  const std::string payload = our_engine_->folder() + "/payload";
   const auto files = [&] {
     std::size_t count = 0;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(payload))
@@ -225,15 +226,15 @@ TEST_F(MixedServicesTest, WhatIsRemovedWhileOurEngineIsAwayIsGoneOnceItIsBack) {
   };
   EXPECT_EQ(held(), 4u);
   EXPECT_GT(files(), 0u);
-  below_->Stop();
+  our_engine_->Stop();
   Good("service rm held");
-  ASSERT_TRUE(below_->Start()) << below_->log();
+  ASSERT_TRUE(our_engine_->Start()) << our_engine_->log();
   EXPECT_TRUE(Eventually([&] { return held() == 0 && files() == 0; }))
-      << DockerOf(*below_, "ps -a").out << files();
+      << DockerOf(*our_engine_, "ps -a").out << files();
 }
 
 // A task that is still stopping on the old network must not keep new tasks on that network.
-TEST_F(MixedServicesTest, ANetworkThatIsMadeAnewIsTheNewOneOnOurNode) {
+TEST_F(MixedServicesTest, NewTasksOnOurNodeUseARecreatedNetwork) {
   Good("network create --scope swarm --driver bridge anew");
   Create("ending", std::string(kOnOurs) + "--stop-grace-period 4s --network anew",
          "busybox:latest sleep 1000");
@@ -241,24 +242,26 @@ TEST_F(MixedServicesTest, ANetworkThatIsMadeAnewIsTheNewOneOnOurNode) {
   EXPECT_TRUE(Eventually([] { return Docker("network rm anew").code == 0; }));
   Good("network create --scope swarm --driver bridge --internal anew");
   Create("inside", std::string(kOnOurs) + "--network anew");
-  const Finished network = below_->Docker(
-      {"inspect", "-f", "{{.NetworkSettings.Networks.anew.NetworkID}}", ContainerBelow("inside")});
-  EXPECT_EQ(DockerOf(*below_, "network inspect -f {{.Internal}} " + Lines(network).at(0)).out,
+  const Finished network =
+      our_engine_->Docker({"inspect", "-f", "{{.NetworkSettings.Networks.anew.NetworkID}}",
+                           ContainerOnOurNode("inside")});
+  EXPECT_EQ(DockerOf(*our_engine_, "network inspect -f {{.Internal}} " + Lines(network).at(0)).out,
             "true\n");
   // Debian 12's engine sets a default route even on an internal network, and drops its traffic.
   if (NewestRelease() == EngineRelease::kNewer) {
-    EXPECT_THAT(InsideBelow("inside", "ip route"), Not(HasSubstr("default")));
+    EXPECT_THAT(ExecOnOurNode("inside", "ip route"), Not(HasSubstr("default")));
   }
 }
 
 // A name must be matched as a name, not as an ID prefix.
-TEST_F(MixedServicesTest, ANetworkNamedAsAnotherOnesIdBeginsIsNotThatOne) {
-  const std::string other = Lines(DockerOf(*below_, "network create other")).at(0);
+TEST_F(MixedServicesTest, ANetworkNameIsNotTakenAsAnIdPrefix) {
+  const std::string other = Lines(DockerOf(*our_engine_, "network create other")).at(0);
   const std::string name = other.substr(0, 6);
   Good("network create --scope swarm --driver bridge " + name);
   Create("apart", std::string(kOnOurs) + "--network " + name);
-  EXPECT_THAT(DockerOf(*below_, "inspect " + ContainerBelow("apart")).out, Not(HasSubstr(other)));
-  EXPECT_EQ(DockerOf(*below_, "network rm other").code, 0);
+  EXPECT_THAT(DockerOf(*our_engine_, "inspect " + ContainerOnOurNode("apart")).out,
+              Not(HasSubstr(other)));
+  EXPECT_EQ(DockerOf(*our_engine_, "network rm other").code, 0);
 }
 
 TEST_F(MixedServicesTest, NoNetworkIsLeftByTasksThatNeverHadAContainer) {
@@ -268,10 +271,10 @@ TEST_F(MixedServicesTest, NoNetworkIsLeftByTasksThatNeverHadAContainer) {
        "busybox:latest serve");
   EXPECT_TRUE(Eventually(
       [] { return Docker("service ps never").out.find("Rejected") != std::string::npos; }));
-  EXPECT_THAT(DockerOf(*below_, "network ls").out, HasSubstr("brief"));
+  EXPECT_THAT(DockerOf(*our_engine_, "network ls").out, HasSubstr("brief"));
   Good("service rm never");
   EXPECT_TRUE(Eventually(
-      [] { return DockerOf(*below_, "network ls").out.find("brief") == std::string::npos; }));
+      [] { return DockerOf(*our_engine_, "network ls").out.find("brief") == std::string::npos; }));
 }
 
 // The two networks share a subnet, but their IP ranges do not overlap.

@@ -32,7 +32,7 @@ class ProfileSwitchTest : public ::testing::Test {
     // Start the engine directly, without the debug log that members have.
     ASSERT_TRUE(engine_->engine().Start()) << engine_->log();
     for (const char* name : {"m1", "m2", "m3"}) ASSERT_TRUE(cluster_.StartNode(name));
-    ASSERT_TRUE(Become("fast"));
+    ASSERT_TRUE(AwaitTiming("fast"));
   }
   void TearDown() override { StopLoad(); }
 
@@ -44,14 +44,14 @@ class ProfileSwitchTest : public ::testing::Test {
     const std::string line = log.substr(last, log.find('\n', last) - last);
     return line.find("fast") != std::string::npos ? "fast" : "compatible";
   }
-  bool All(const std::string& timing) {
+  bool AllUseTiming(const std::string& timing) {
     for (int at = 0; at < kManagers; ++at) {
       if (cluster_.node(at).running() && Timing(at) != timing) return false;
     }
     return true;
   }
-  bool Become(const std::string& timing) {
-    return Eventually([&] { return All(timing); }, 120s);
+  bool AwaitTiming(const std::string& timing) {
+    return Eventually([&] { return AllUseTiming(timing); }, 120s);
   }
   std::size_t Elections() {
     std::size_t count = 0;
@@ -79,7 +79,7 @@ class ProfileSwitchTest : public ::testing::Test {
     if (load_.joinable()) load_.join();
   }
   // Waits until `count` more writes are done.
-  bool Write(int count) {
+  bool AwaitWrites(int count) {
     const int end = written_ + count;
     return Eventually([&] { return written_ >= end; }, 180s);
   }
@@ -98,15 +98,15 @@ class ProfileSwitchTest : public ::testing::Test {
   std::atomic<int> refused_{0};
 };
 
-TEST_F(ProfileSwitchTest, AnEngineComesServesAndGoesUnderLoadAndNobodyIsElected) {
+TEST_F(ProfileSwitchTest, AnEngineJoinsServesAndLeavesUnderLoadWithoutAnElection) {
   StartLoad();
-  ASSERT_TRUE(Write(5));
+  ASSERT_TRUE(AwaitWrites(5));
   const std::size_t elections = Elections();
   for (int round = 0; round < 2; ++round) {
     const Finished joined = Join();
     ASSERT_EQ(joined.code, 0) << joined.err;
     // The timing must have changed before the engine was admitted, so do not wait.
-    EXPECT_TRUE(All("compatible"));
+    EXPECT_TRUE(AllUseTiming("compatible"));
     const std::string id = engine_->Info("{{.Swarm.NodeID}}");
     EXPECT_TRUE(
         Eventually([&] { return engine_->Info("{{.Swarm.ControlAvailable}}") == "true"; }, 120s));
@@ -118,16 +118,16 @@ TEST_F(ProfileSwitchTest, AnEngineComesServesAndGoesUnderLoadAndNobodyIsElected)
         {"service", "create", "--detach", "--name", name, "--replicas", "0", "busybox"});
     EXPECT_EQ(created.code, 0) << created.err;
     EXPECT_THAT(cluster_.node(1).Ctl({"service", "ls"}).out, HasSubstr(name));
-    EXPECT_TRUE(Write(15));
-    EXPECT_TRUE(All("compatible"));
+    EXPECT_TRUE(AwaitWrites(15));
+    EXPECT_TRUE(AllUseTiming("compatible"));
 
     const Finished demoted = cluster_.node(0).Ctl({"node", "demote", id});
     ASSERT_EQ(demoted.code, 0) << demoted.err;
-    EXPECT_TRUE(Become("fast"));
+    EXPECT_TRUE(AwaitTiming("fast"));
     EXPECT_TRUE(
         Eventually([&] { return engine_->Info("{{.Swarm.ControlAvailable}}") == "false"; }, 120s));
     EXPECT_EQ(engine_->Docker({"swarm", "leave"}).code, 0);
-    EXPECT_TRUE(Write(10));
+    EXPECT_TRUE(AwaitWrites(10));
   }
   EXPECT_EQ(Elections(), elections);
   StopLoad();
@@ -135,7 +135,7 @@ TEST_F(ProfileSwitchTest, AnEngineComesServesAndGoesUnderLoadAndNobodyIsElected)
   std::cout << "written all the while: " << written_ << "\n";
 }
 
-TEST_F(ProfileSwitchTest, AnEngineIsTurnedAwayWhileAManagerIsAwayAndToldWhich) {
+TEST_F(ProfileSwitchTest, AnEngineIsRefusedWhileAManagerIsDownAndTheErrorNamesIt) {
   cluster_.node(2).Kill();
   const Finished refused = Join();
   EXPECT_NE(refused.code, 0);
@@ -156,7 +156,7 @@ TEST_F(ProfileSwitchTest, AnEngineIsTurnedAwayWhileAManagerIsAwayAndToldWhich) {
       },
       120s))
       << joined.err;
-  EXPECT_TRUE(All("compatible"));
+  EXPECT_TRUE(AllUseTiming("compatible"));
 }
 
 }  // namespace

@@ -143,7 +143,7 @@ class TakeoverTest : public ::testing::Test {
 };
 
 TEST_F(TakeoverTest, InPlaceAsTheSameNodeAndBack) {
-  ASSERT_TRUE(engine_->Found()) << engine_->log();
+  ASSERT_TRUE(engine_->CreateCluster()) << engine_->log();
   Fill();
   const std::string id = engine_->NodeId();
   const auto before = Everything(*engine_);
@@ -198,7 +198,7 @@ TEST_F(TakeoverTest, InPlaceAsTheSameNodeAndBack) {
 
 // The engine's manager was one of three, the others are lost for good.
 TEST_F(TakeoverTest, ForceNewClusterFromAnEnginesFolder) {
-  ASSERT_TRUE(engine_->Found()) << engine_->log();
+  ASSERT_TRUE(engine_->CreateCluster()) << engine_->log();
   const std::string token = JoinToken(*engine_, "manager");
   std::vector<TestNode*> lost;
   for (int i = 1; i <= 2; ++i) {

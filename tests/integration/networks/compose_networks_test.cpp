@@ -38,14 +38,15 @@ class ComposeNetworksTest : public LanTest {
     ASSERT_TRUE(Runs(name));
   }
   // Checks what `web` answers at the published port of `address`, to a program run with `prefix`.
-  void ExpectAtPort(const Words& prefix, const std::string& way, const std::string& address,
+  void ExpectAtPort(const Words& prefix, const std::string& transport, const std::string& address,
                     const std::string& client) {
     std::string heard;
     const auto fits = [&] {
-      heard = Execute(prefix + Words{probe_, "ask", way, address, "8080", "1"}).out;
+      heard = Execute(prefix + Words{probe_, "ask", transport, address, "8080", "1"}).out;
       return heard == "web1 " + client + "\n";
     };
-    EXPECT_TRUE(Eventually(fits, HasFailure() ? 0s : 60s)) << way << " " << address << " " << heard;
+    EXPECT_TRUE(Eventually(fits, HasFailure() ? 0s : 60s))
+        << transport << " " << address << " " << heard;
   }
   bool Runs(const std::string& name, int count = 1) {
     return Eventually([&] { return RunningTasks(Node(0), name) == count; }, 90s);
@@ -114,10 +115,10 @@ TEST_F(ComposeNetworksTest, ATaskOfAProjectHasOneInterfaceAndOneAddress) {
   const std::string app = Shell(InTask(0), "getent ahostsv4 app | awk '{printf $1; exit}'");
   const auto check = [&] {
     EXPECT_EQ(Shell(InTask(0), "ip -br link show type veth | cut -d@ -f1"), "eth0\n");
-    for (const char* way : {"tcp4", "udp4"}) {
-      for (const int node : {0, 1}) ExpectAtPort(On(kClient), way, Ip(node), Ip(kClient));
-      ExpectAtPort(On(0), way, "127.0.0.1", "10.9.0.1");
-      ExpectAtPort(InTask(0), way, "10.9.0.1", "10.9.0.1");
+    for (const char* transport : {"tcp4", "udp4"}) {
+      for (const int node : {0, 1}) ExpectAtPort(On(kClient), transport, Ip(node), Ip(kClient));
+      ExpectAtPort(On(0), transport, "127.0.0.1", "10.9.0.1");
+      ExpectAtPort(InTask(0), transport, "10.9.0.1", "10.9.0.1");
     }
     ExpectSoon(1, "web", "web1 " + app + "\n");
   };

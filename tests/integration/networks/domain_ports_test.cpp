@@ -50,8 +50,8 @@ class DomainPortsTest : public LanTest {
     return std::regex_search(rules, found, set) ? found.str(1) : "";
   }
   std::string Ask(const Words& from, const std::string& host, const std::string& port,
-                  const std::string& way = "tcp4") {
-    return Execute(from + Words{probe_, "ask", way, host, port, "4"}).out;
+                  const std::string& transport = "tcp4") {
+    return Execute(from + Words{probe_, "ask", transport, host, port, "4"}).out;
   }
   // Waits until a program on the host reaches a task at the port, and returns the task's ID.
   std::string TaskAt(int host, const std::string& port) {

@@ -32,7 +32,7 @@ class FirewallsTest : public ::testing::Test {
         hosts_->On(0) + Words{SourceDirectory() + "/tests/integration/networks/firewalled-machine",
                               where.out.substr(0, where.out.find('\n'))},
         folder_ / "machine");
-    ASSERT_TRUE(Says("machine", "unix:path=")) << ReadText(folder_ / "machine");
+    ASSERT_TRUE(AwaitLog("machine", "unix:path=")) << ReadText(folder_ / "machine");
     // Add a default route via a router that does not exist. The server would exit if it had no
     // route for an answer.
     ASSERT_EQ(
@@ -64,7 +64,7 @@ class FirewallsTest : public ::testing::Test {
   }
   // Waits until the named log contains the text. With `again`, only text written from now on
   // counts.
-  bool Says(const std::string& log, const std::string& text, bool again = false) const {
+  bool AwaitLog(const std::string& log, const std::string& text, bool again = false) const {
     const std::size_t from = again ? ReadText(folder_ / log).size() : 0;
     return Eventually([&] { return ReadText(folder_ / log).find(text, from) != text.npos; }, 60s);
   }
@@ -95,22 +95,22 @@ class FirewallsTest : public ::testing::Test {
 
   // Waits until network-probe's answer from host:port begins with `start`. The default protocol is
   // UDP, because a dropped packet times out sooner than with TCP.
-  testing::AssertionResult Hears(const Words& from, const std::string& host,
-                                 const std::string& port, const std::string& start,
-                                 const std::string& way = "udp4") const {
+  testing::AssertionResult AnswerStartsWith(const Words& from, const std::string& host,
+                                            const std::string& port, const std::string& start,
+                                            const std::string& transport = "udp4") const {
     std::string heard;
     const auto fits = [&] {
-      heard = Execute(from + Words{probe_, "ask", way, host, port, "1"}).out;
+      heard = Execute(from + Words{probe_, "ask", transport, host, port, "1"}).out;
       return heard.starts_with(start);
     };
     if (Eventually(fits, HasFailure() ? 0s : 60s)) return testing::AssertionSuccess();
     return testing::AssertionFailure() << host << ":" << port << " says " << heard;
   }
-  testing::AssertionResult PortSays(const std::string& start) const {
-    return Hears(hosts_->On(1), kNode, "8080", start);
+  testing::AssertionResult PublishedPortAnswers(const std::string& start) const {
+    return AnswerStartsWith(hosts_->On(1), kNode, "8080", start);
   }
-  testing::AssertionResult TaskHears(const std::string& start) const {
-    return Hears(InItsTask(node_), kNeighbour, "80", start);
+  testing::AssertionResult TaskGetsAnswer(const std::string& start) const {
+    return AnswerStartsWith(InItsTask(node_), kNeighbour, "80", start);
   }
   // Expects that the rules for tasks were added, and let packets through in both directions.
   void ExpectOpen(const std::string& when, const std::string& rules = "nft list ruleset") const {
@@ -119,9 +119,9 @@ class FirewallsTest : public ::testing::Test {
                                   ? "firewall-cmd --zone=trusted --list-interfaces | grep -q swarm"
                                   : rules + " | grep -qw swarmd";
     EXPECT_TRUE(Eventually([&] { return Try(added).code == 0; }, 60s));
-    EXPECT_TRUE(PortSays("task"));
-    EXPECT_TRUE(TaskHears("neighbour"));
-    EXPECT_TRUE(Hears(hosts_->On(1), kNode, "8080", "task", "tcp4"));
+    EXPECT_TRUE(PublishedPortAnswers("task"));
+    EXPECT_TRUE(TaskGetsAnswer("neighbour"));
+    EXPECT_TRUE(AnswerStartsWith(hosts_->On(1), kNode, "8080", "task", "tcp4"));
   }
   std::string Description() {
     return node_.Ctl({"node", "inspect", "one", "--format", "json"}).out;
@@ -167,8 +167,8 @@ TEST_F(FirewallsTest, Ufw) {
   ExpectOpen("reloaded");
 
   Shell("ufw route reject to any port 8080; ufw route reject in on swarm+");
-  EXPECT_TRUE(PortSays("error: Connection refused"));
-  EXPECT_TRUE(TaskHears("error: Connection refused"));
+  EXPECT_TRUE(PublishedPortAnswers("error: Connection refused"));
+  EXPECT_TRUE(TaskGetsAnswer("error: Connection refused"));
 
   Shell("ufw --force reset; nft flush ruleset; ufw default reject routed; ufw --force enable");
   ExpectOpen("swarmd was first");
@@ -181,9 +181,11 @@ TEST_F(FirewallsTest, Firewalld) {
   ExpectOpen("firewalld was first");
   // The host's own ports stay closed to tasks, except in the zone `trusted`.
   if (firewalld2_) {
-    EXPECT_TRUE(Hears(InItsTask(node_), kNode, "4243", "error: Connection refused", "tcp4"));
+    EXPECT_TRUE(
+        AnswerStartsWith(InItsTask(node_), kNode, "4243", "error: Connection refused", "tcp4"));
   } else {
-    EXPECT_TRUE(Hears(InItsTask(node_), kNode, "4242", "error: No route to host", "tcp4"));
+    EXPECT_TRUE(
+        AnswerStartsWith(InItsTask(node_), kNode, "4242", "error: No route to host", "tcp4"));
   }
 
   Shell(
@@ -195,16 +197,16 @@ TEST_F(FirewallsTest, Firewalld) {
   Shell(
       "firewall-cmd --policy=guard --add-rich-rule='rule port port=8080 protocol=udp reject' "
       "--add-rich-rule='rule port port=80 protocol=udp reject'");
-  EXPECT_TRUE(TaskHears("error: Connection refused"));
+  EXPECT_TRUE(TaskGetsAnswer("error: Connection refused"));
   if (firewalld2_) {
     // firewalld 2 accepts published ports before it evaluates policies.
     const std::string rule =
         " ipv4 mangle FORWARD 0 -s " + std::string(kNeighbour) + " -o swarm+ -j DROP";
     Shell("firewall-cmd --direct --add-rule" + rule);
-    EXPECT_TRUE(PortSays("error: timed out"));
+    EXPECT_TRUE(PublishedPortAnswers("error: timed out"));
     Shell("firewall-cmd --direct --remove-rule" + rule);
   } else {
-    EXPECT_TRUE(PortSays("error: Connection refused"));
+    EXPECT_TRUE(PublishedPortAnswers("error: Connection refused"));
   }
   ExpectNothingStaysAfter(SIGTERM);
 }
@@ -223,7 +225,7 @@ TEST_F(FirewallsTest, Firewalld2IsToldOfTheInterface) {
   ASSERT_NO_FATAL_FAILURE(StartFirewalld("nftables"));
   if (!firewalld2_) Shell("nft add chain inet firewalld filter_FORWARD_POLICIES");
   ASSERT_NO_FATAL_FAILURE(StartNode());
-  EXPECT_TRUE(TaskHears("neighbour"));
+  EXPECT_TRUE(TaskGetsAnswer("neighbour"));
   EXPECT_THAT(Shell("firewall-cmd --zone=trusted --list-interfaces"), HasSubstr("swarm"));
   ExpectNothingStaysAfter(SIGKILL);
 }
@@ -246,22 +248,22 @@ table inet filter {
   Shell(load + "policy drop; counter reject with icmp host-prohibited; }\n}\nEND");
   const Process inward(hosts_->On(1) + Words{probe_, "keep", "udp4", kNode, "8080", ""},
                        folder_ / "inward");
-  ASSERT_TRUE(Says("inward", "refused"));
+  ASSERT_TRUE(AwaitLog("inward", "refused"));
   ASSERT_NO_FATAL_FAILURE(StartNode());
-  EXPECT_TRUE(Says("inward", "task"));
+  EXPECT_TRUE(AwaitLog("inward", "task"));
   ExpectOpen("at the start");
 
   // Both flows restart while the node's rules are missing.
   const Process outward(InItsTask(node_) + Words{probe_, "keep", "udp4", kNeighbour, "80", ""},
                         folder_ / "outward");
-  ASSERT_TRUE(Says("outward", "neighbour"));
+  ASSERT_TRUE(AwaitLog("outward", "neighbour"));
   node_.process().Signal(SIGSTOP);
   Shell(load + "}\n}\nEND\nconntrack -F");
-  EXPECT_TRUE(Says("inward", "error", true));
-  EXPECT_TRUE(Says("outward", "error", true));
+  EXPECT_TRUE(AwaitLog("inward", "error", true));
+  EXPECT_TRUE(AwaitLog("outward", "error", true));
   node_.process().Signal(SIGCONT);
-  EXPECT_TRUE(Says("inward", "task", true));
-  EXPECT_TRUE(Says("outward", "neighbour", true));
+  EXPECT_TRUE(AwaitLog("inward", "task", true));
+  EXPECT_TRUE(AwaitLog("outward", "neighbour", true));
 
   // The flow is no longer translated once the port is free for programs of the host.
   RemoveServices(node_);
@@ -270,7 +272,7 @@ table inet filter {
   ExpectNothingStaysAfter(SIGTERM);
 }
 
-TEST_F(FirewallsTest, WhatStaysClosedIsReportedWithItsCure) {
+TEST_F(FirewallsTest, ABlockingChainIsReportedWithItsFix) {
   Shell(
       "nft 'table inet own { chain common { iif lo accept; reject; }; "
       "chain forward { type filter hook forward priority 5; jump common; }; }'");
@@ -281,8 +283,8 @@ TEST_F(FirewallsTest, WhatStaysClosedIsReportedWithItsCure) {
   Shell(R"(nft 'insert rule inet own common iifname "swarm*" accept
                 insert rule inet own common oifname "swarm*" accept')");
   EXPECT_TRUE(ReportsProblem(false));
-  EXPECT_TRUE(PortSays("task"));
-  EXPECT_TRUE(TaskHears("neighbour"));
+  EXPECT_TRUE(PublishedPortAnswers("task"));
+  EXPECT_TRUE(TaskGetsAnswer("neighbour"));
 }
 
 }  // namespace

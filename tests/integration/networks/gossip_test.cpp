@@ -94,7 +94,7 @@ class Member final : public gossip::ParticipantEvents {
   gossip::Participant* operator->() { return participant_.get(); }
 
   // Returns whether a record whose value contains the text arrives in time.
-  bool Hears(const std::string& table, const std::string& text) {
+  bool AwaitRecord(const std::string& table, const std::string& text) {
     std::unique_lock lock(mutex_);
     return changed_.wait_for(lock, 20s, [&] {
       for (const auto& [key, record] : records_) {
@@ -125,7 +125,7 @@ class Member final : public gossip::ParticipantEvents {
   std::map<std::string, gossip::Record> records_;
 };
 
-TEST(GossipTest, AnEngineTakesOurMemberForOneOfItsKind) {
+TEST(GossipTest, AnEngineAcceptsOurMemberAsAPeer) {
   if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
   DockerEngine engine;
   ASSERT_TRUE(engine.Start()) << engine.log();
@@ -177,8 +177,8 @@ TEST(GossipTest, AnEngineTakesOurMemberForOneOfItsKind) {
   const Status started = member.Start(keys, engine.ip());
   ASSERT_TRUE(started.ok()) << started;
   member.OnLoop([&] { attach(member); });
-  EXPECT_TRUE(member.Hears(kEndpoints, "theirs")) << engine.log();
-  EXPECT_TRUE(member.Hears(kPeers, engine.ip()));
+  EXPECT_TRUE(member.AwaitRecord(kEndpoints, "theirs")) << engine.log();
+  EXPECT_TRUE(member.AwaitRecord(kPeers, engine.ip()));
   member.OnLoop([&] {
     EXPECT_EQ(member->members().size(), 1U);
     EXPECT_EQ(member->MembersOf(network).size(), 1U);
@@ -189,7 +189,7 @@ TEST(GossipTest, AnEngineTakesOurMemberForOneOfItsKind) {
   member.Stop();
   ASSERT_TRUE(member.Start(keys, engine.ip()).ok());
   member.OnLoop([&] { attach(member); });
-  EXPECT_TRUE(member.Hears(kEndpoints, "theirs"));
+  EXPECT_TRUE(member.AwaitRecord(kEndpoints, "theirs"));
   member.OnLoop([&] {
     member->Put(
         {network, kEndpoints, std::string(64, 'b'), Field(1, "more") + Field(5, "10.99.1.78"), ""});

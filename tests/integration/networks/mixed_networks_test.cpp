@@ -53,7 +53,7 @@ class MixedNetworksTest : public ::testing::Test {
   }
   void StartCluster() {
     ASSERT_NO_FATAL_FAILURE(MakeHosts());
-    ASSERT_TRUE(cluster_.node(0).Found());
+    ASSERT_TRUE(cluster_.node(0).CreateCluster());
     control_ = "unix://" + cluster_.node(0).docker_socket();
     JoinOthers(0, hosts_[0]->ip() + ":4242", JoinToken(cluster_.node(0), "worker"));
   }
@@ -67,11 +67,14 @@ class MixedNetworksTest : public ::testing::Test {
   static std::string Service(int node) { return "s" + std::to_string(node); }
   static std::string Alias(int node) { return "a" + std::to_string(node); }
   static std::string Port(int node) { return "808" + std::to_string(node); }
-  static std::string Place(int node) { return "engine.labels.number==" + std::to_string(node); }
+  static std::string ConstraintFor(int node) {
+    return "engine.labels.number==" + std::to_string(node);
+  }
   // Starts a task that answers with the service's name on port 80.
   void Serve(const std::string& name, int node, const Words& more) {
-    Words arguments = {"service", "create",       "--detach",  "--no-resolve-image", "--name",
-                       name,      "--constraint", Place(node), "--stop-signal",      "SIGKILL"};
+    Words arguments = {"service",       "create", "--detach",     "--no-resolve-image",
+                       "--name",        name,     "--constraint", ConstraintFor(node),
+                       "--stop-signal", "SIGKILL"};
     arguments.insert(arguments.end(), more.begin(), more.end());
     arguments.insert(arguments.end(),
                      {"busybox:latest", "busybox", "nc", "-ll", "-p", "80", "-e", "echo", name});
@@ -120,13 +123,13 @@ class MixedNetworksTest : public ::testing::Test {
         << ask;
   }
   // Engines need IPVS for virtual IPs and published ports. Our nodes do not.
-  static bool Balances(int node) {
+  static bool CanLoadBalance(int node) {
     return node < kOurs || std::filesystem::exists("/proc/net/ip_vs");
   }
   void ExpectAllReach(const std::string& name, const std::string& answer) {
     for (int from = 0; from < kNodes; ++from) {
       SCOPED_TRACE("from " + Service(from));
-      ExpectAnswer(tasks_[from], (Balances(from) ? "" : "tasks.") + name, "80", answer);
+      ExpectAnswer(tasks_[from], (CanLoadBalance(from) ? "" : "tasks.") + name, "80", answer);
     }
   }
   void ExpectAllPairs() {
@@ -137,7 +140,7 @@ class MixedNetworksTest : public ::testing::Test {
     }
   }
   void ExpectAllPorts() {
-    for (int at = 0; at < kNodes && Balances(at); ++at) {
+    for (int at = 0; at < kNodes && CanLoadBalance(at); ++at) {
       for (int to = 0; to < kNodes; ++to) {
         ExpectAnswer(hosts_[(at + 1) % kNodes]->OnItsHost(), hosts_[at]->ip(), Port(to),
                      Service(to));
@@ -166,9 +169,10 @@ TEST_F(MixedNetworksTest, AllReachEachOtherAndAServiceThatMoves) {
   Serve("moving", from, {"--network", "back"});
   ExpectAllReach("moving", "moving");
   for (const int to : {0, 3, 1}) {
-    Docker({"service", "update", "--detach", "--constraint-rm", Place(from), "--constraint-add",
-            Place(to), "--args", "busybox nc -ll -p 80 -e echo " + Place(to), "moving"});
-    ExpectAllReach("moving", Place(to));
+    Docker({"service", "update", "--detach", "--constraint-rm", ConstraintFor(from),
+            "--constraint-add", ConstraintFor(to), "--args",
+            "busybox nc -ll -p 80 -e echo " + ConstraintFor(to), "moving"});
+    ExpectAllReach("moving", ConstraintFor(to));
     from = to;
   }
 
@@ -221,7 +225,7 @@ TEST_F(MixedNetworksTest, OurNodesUseTheDataPortOfADockerSwarm) {
 }
 
 TEST_F(MixedNetworksTest, EncryptionAndTheBalancersOfEngines) {
-  if (!Balances(kOurs))
+  if (!CanLoadBalance(kOurs))
     GTEST_SKIP() << "this kernel has no IPVS; use tools/support/virtual-machine";
   ASSERT_NO_FATAL_FAILURE(StartCluster());
   Docker({"network", "create", "--driver", "overlay", "--subnet", "10.9.0.0/24", "--opt",

@@ -15,15 +15,16 @@ class MtuTest : public TwoNodesTest {
   }
   void ExpectLargeAnswers() {
     for (int i = 0; i < 2; ++i) {
-      for (const char* way : {"tcp4", "udp4"}) ExpectAnswers(On(kClient), way, Ip(i), "8080");
-      for (const char* way : {"tcp4", "udp4", "tcp6", "udp6"}) {
-        ExpectAnswers(InTask(i), way, "web", "80");
+      for (const char* transport : {"tcp4", "udp4"})
+        ExpectAnswers(On(kClient), transport, Ip(i), "8080");
+      for (const char* transport : {"tcp4", "udp4", "tcp6", "udp6"}) {
+        ExpectAnswers(InTask(i), transport, "web", "80");
       }
     }
   }
 };
 
-TEST_F(MtuTest, RunningTasksFollowTheInterfaceAndALinkThatDropsLargePacketsInSilence) {
+TEST_F(MtuTest, RunningTasksAdaptToTheInterfaceMtuAndToSilentDrops) {
   // The other node cannot learn this MTU from its own routes.
   Shell(On(1), "ip link set eth0 mtu 1400");
   ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));

@@ -40,7 +40,8 @@ class NetworksTest : public LanTest {
   }
 
   // Starts both nodes, and creates the network "back" and the global service "web".
-  void StartCluster(const Words& of_network, const Words& of_service = kPorts, int tasks = 2) {
+  void StartCluster(const Words& network_flags, const Words& service_flags = kPorts,
+                    int tasks = 2) {
     cluster_.defaults().plugins = {
         "network: {use: overlay, repair_interval: 2s}",
         "components: [{use: defaults}, {use: keymanager, rotation: " + rotation_ + "}]"};
@@ -53,11 +54,11 @@ class NetworksTest : public LanTest {
       if (i == 0) Node(0).GoodCtl({"cluster", "update", "--heartbeatperiod", heartbeat_});
     }
     ASSERT_TRUE(NodeIs(Node(0), "two", "READY"));
-    Node(0).GoodCtl(Words{"network", "create", "--name", "back"} + of_network);
+    Node(0).GoodCtl(Words{"network", "create", "--name", "back"} + network_flags);
     Node(0).GoodCtl(Words{"service", "create", "--name", "web", "--image", "none", "--mode",
                           "global", "--network", "back", "--env", "NODE={{.Node.Hostname}}",
                           "--args", probe_ + ",serve"} +
-                    of_service);
+                    service_flags);
     ASSERT_TRUE(Eventually([&] { return Node(0).TasksIn("RUNNING") == tasks; }, 90s));
   }
 
@@ -74,7 +75,8 @@ class NetworksTest : public LanTest {
   std::string Ask(const Words& from, const Words& to) {
     return Execute(from + Words{probe_, "ask"} + to + Words{"24"}).out;
   }
-  testing::AssertionResult Hears(const Words& from, const Words& to, const std::string& pattern) {
+  testing::AssertionResult AnswersMatch(const Words& from, const Words& to,
+                                        const std::string& pattern) {
     std::string heard;
     const auto fits = [&] { return std::regex_match(heard = Ask(from, to), std::regex(pattern)); };
     // After a first failure, do not wait, or each further failure would also run into the timeout.
@@ -83,17 +85,19 @@ class NetworksTest : public LanTest {
                                        << heard << "instead of\n"
                                        << pattern;
   }
-  static std::string BothSee(const std::string& client) {
+  static std::string BothTasksReport(const std::string& client) {
     return "one " + client + "\ntwo " + client + "\n";
   }
   // Expects that tasks see the client's address, via the virtual IP and the published port, on both
   // nodes.
   void ExpectClientsAreSeen(const std::string& protocol, const std::string& family) {
     const auto ip = [&](int host) { return family == "4" ? Ip(host) : Ip6(host); };
-    const std::string way = protocol + family;
+    const std::string transport = protocol + family;
     for (int i = 0; i < 2; ++i) {
-      EXPECT_TRUE(Hears(InTask(i), {way, "web", "80"}, BothSee(AddressOfTask(i, family))));
-      EXPECT_TRUE(Hears(On(kClient), {way, ip(i), "8080"}, BothSee(ip(kClient))));
+      EXPECT_TRUE(AnswersMatch(InTask(i), {transport, "web", "80"},
+                               BothTasksReport(AddressOfTask(i, family))));
+      EXPECT_TRUE(
+          AnswersMatch(On(kClient), {transport, ip(i), "8080"}, BothTasksReport(ip(kClient))));
     }
   }
 
@@ -102,7 +106,7 @@ class NetworksTest : public LanTest {
    public:
     explicit Client(const Words& argv) : process_(argv, folder_ / "heard") {}
     std::string heard() const { return ReadText(folder_ / "heard"); }
-    bool HearsAgain(const std::string& text) const {
+    bool AwaitNewAnswer(const std::string& text) const {
       const std::size_t from = heard().size();
       return Eventually([&] { return heard().find(text, from) != text.npos; }, 60s);
     }
@@ -128,7 +132,7 @@ TEST_F(NetworksTest, NamesAndPortsLeadToAllTasksWhichSeeTheClient) {
   EXPECT_THAT(Shell(InTask(0), "getent hosts tasks.web"),
               testing::AllOf(HasSubstr(AddressOfTask(0, "4")), HasSubstr(AddressOfTask(1, "4"))));
   // The tasks have no IPv6, so the node proxies the connection, and its IPv6 forwarding stays off.
-  EXPECT_TRUE(Hears(On(kClient), {"tcp6", Ip6(0), "8080"}, BothSee("[0-9.]+")));
+  EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp6", Ip6(0), "8080"}, BothTasksReport("[0-9.]+")));
   EXPECT_EQ(Shell(On(0), "sysctl -n net.ipv6.conf.all.forwarding"), "0\n");
 }
 
@@ -144,18 +148,18 @@ TEST_F(NetworksTest, EverythingWorksWithIpv6) {
   ExpectClientsAreSeen("tcp", "4");
   EXPECT_THAT(Shell(InTask(0), "getent hosts " + AddressOfTask(1, "6")), HasSubstr(" web."));
   for (const std::string& own : {Ip6(0), std::string("::1")}) {
-    EXPECT_TRUE(Hears(On(0), {"tcp6", own, "8080"}, BothSee(".*")));
+    EXPECT_TRUE(AnswersMatch(On(0), {"tcp6", own, "8080"}, BothTasksReport(".*")));
   }
   const Process outside(On(kClient) + Words{probe_, "serve"}, folder_ / "outside",
                         {{"NODE", "outside"}});
-  EXPECT_TRUE(Hears(InTask(1), {"tcp6", Ip6(kClient), "80"}, "outside " + Ip6(1) + "\n"));
+  EXPECT_TRUE(AnswersMatch(InTask(1), {"tcp6", Ip6(kClient), "80"}, "outside " + Ip6(1) + "\n"));
   EXPECT_EQ(Shell(On(0), "sysctl -n net.ipv6.conf.eth0.accept_ra"), "2\n");
 
   Node(0).GoodCtl({"service", "create", "--name", "single", "--image", "none", "--network", "back",
                    "--env", "NODE=single", "--constraint", "node.hostname==one", "--ports",
                    "a:80:9090", "--label", "swarm.publish-address=" + Ip6(0), "--args",
                    probe_ + ",serve"});
-  EXPECT_TRUE(Hears(On(kClient), {"tcp6", Ip6(0), "9090"}, "single " + Ip6(kClient) + "\n"));
+  EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp6", Ip6(0), "9090"}, "single " + Ip6(kClient) + "\n"));
   EXPECT_EQ(Ask(On(kClient), {"tcp4", Ip(0), "9090"}), "error: Connection refused\n");
 }
 
@@ -164,7 +168,8 @@ TEST_F(NetworksTest, NodesNeedNoIpv4) {
   for (int i = 0; i < 2; ++i) Shell(On(i), "ip -4 address flush dev eth0");
   ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
   ExpectClientsAreSeen("tcp", "6");
-  EXPECT_TRUE(Hears(InTask(0), {"tcp4", "web", "80"}, BothSee(AddressOfTask(0, "4"))));
+  EXPECT_TRUE(
+      AnswersMatch(InTask(0), {"tcp4", "web", "80"}, BothTasksReport(AddressOfTask(0, "4"))));
   EXPECT_THAT(Shell(InTask(0), "ip link show eth0"), HasSubstr("mtu 1430"));
 }
 
@@ -172,7 +177,7 @@ TEST_F(NetworksTest, NoNewConnectionFailsWhenANodeIsCutOff) {
   ASSERT_NO_FATAL_FAILURE(StartCluster({}));
   ExpectClientsAreSeen("tcp", "4");
   const Client by_udp(On(kClient) + Words{probe_, "keep", "udp4", Ip(0), "8080", "two"});
-  ASSERT_TRUE(by_udp.HearsAgain("two"));
+  ASSERT_TRUE(by_udp.AwaitNewAnswer("two"));
   const std::string task = AddressOfTask(0, "4");
 
   // Half of these connections go to the isolated node before anybody knows that it is gone.
@@ -181,7 +186,7 @@ TEST_F(NetworksTest, NoNewConnectionFailsWhenANodeIsCutOff) {
   EXPECT_EQ(Ask(On(kClient), {"tcp4", Ip(0), "8080"}), "one " + Ip(kClient) + "\n");
   EXPECT_TRUE(Eventually([&] { return by_name.heard() == "one " + task + "\n"; }))
       << by_name.heard();
-  EXPECT_TRUE(by_udp.HearsAgain("one"));
+  EXPECT_TRUE(by_udp.AwaitNewAnswer("one"));
 
   cluster_.lan().HealAll();
   ExpectClientsAreSeen("tcp", "4");
@@ -196,7 +201,8 @@ TEST_F(NetworksTest, ConnectionsOutliveAKilledSwarmdAndMayBeIdleForDays) {
   const Client relayed(On(1) + Words{probe_, "keep", "tcp6", "::1", "8080", "two"});
   const Client by_port(On(kClient) + Words{probe_, "keep", "tcp6", Ip6(1), "8080", "one"});
   const Client by_name(InTask(0) + Words{probe_, "keep", "tcp4", "web", "80", "two"});
-  ASSERT_TRUE(relayed.HearsAgain("two") && by_port.HearsAgain("one") && by_name.HearsAgain("two"));
+  ASSERT_TRUE(relayed.AwaitNewAnswer("two") && by_port.AwaitNewAnswer("one") &&
+              by_name.AwaitNewAnswer("two"));
   // The conntrack entry's timeout must have six digits, in seconds. For comparison, IPVS, which
   // Docker Engines use, has a timeout of 900.
   EXPECT_TRUE(Eventually([&] {
@@ -208,10 +214,10 @@ TEST_F(NetworksTest, ConnectionsOutliveAKilledSwarmdAndMayBeIdleForDays) {
   Node(1).Kill();
   ASSERT_TRUE(Node(1).StartAsEntered());
   for (const char* family : {"4", "6"}) ExpectClientsAreSeen("tcp", family);
-  EXPECT_TRUE(Hears(On(1), {"tcp6", "::1", "8080"}, BothSee(".*")));
+  EXPECT_TRUE(AnswersMatch(On(1), {"tcp6", "::1", "8080"}, BothTasksReport(".*")));
   for (const char* family : {"4", "6"}) ExpectClientsAreSeen("udp", family);
-  EXPECT_TRUE(newcomers.HearsAgain("two"));
-  EXPECT_TRUE(by_port.HearsAgain("one") && by_name.HearsAgain("two"));
+  EXPECT_TRUE(newcomers.AwaitNewAnswer("two"));
+  EXPECT_TRUE(by_port.AwaitNewAnswer("one") && by_name.AwaitNewAnswer("two"));
   EXPECT_THAT(by_port.heard() + by_name.heard() + newcomers.heard(), Not(HasSubstr("error")));
   EXPECT_THAT(Node(1).log(), Not(HasSubstr("does not answer")));
 }
@@ -220,7 +226,7 @@ TEST_F(NetworksTest, TheOnlyTaskIsReachedWhileItsSwarmdIsDown) {
   ASSERT_NO_FATAL_FAILURE(
       StartCluster({}, kPorts + Words{"--constraint", "node.hostname==two"}, 1));
   const std::string answer = "two " + Ip(kClient) + "\n";
-  ASSERT_TRUE(Hears(On(kClient), {"tcp4", Ip(0), "8080"}, answer));
+  ASSERT_TRUE(AnswersMatch(On(kClient), {"tcp4", Ip(0), "8080"}, answer));
   Node(1).Kill();
   ASSERT_TRUE(ManagerLosesAMember());
   EXPECT_EQ(Ask(On(kClient), {"tcp4", Ip(0), "8080"}), answer);
@@ -237,10 +243,11 @@ TEST_F(NetworksTest, RunningTasksFollowANewAddressOfTheirNode) {
         "ip address del " + Ip(1) + "/24 dev eth0; ip address add 192.168.77.22/24 dev eth0");
   ASSERT_TRUE(ManagerLosesAMember());
   for (const std::string& node : {Ip(0), std::string("192.168.77.22")}) {
-    EXPECT_TRUE(Hears(On(kClient), {"tcp4", node, "8080"}, BothSee(Ip(kClient))));
+    EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp4", node, "8080"}, BothTasksReport(Ip(kClient))));
   }
-  EXPECT_TRUE(Hears(InTask(1), {"tcp4", "web", "80"}, BothSee(task)));
-  EXPECT_TRUE(Hears(InTask(0), {"tcp4", "web", "80"}, BothSee(AddressOfTask(0, "4"))));
+  EXPECT_TRUE(AnswersMatch(InTask(1), {"tcp4", "web", "80"}, BothTasksReport(task)));
+  EXPECT_TRUE(
+      AnswersMatch(InTask(0), {"tcp4", "web", "80"}, BothTasksReport(AddressOfTask(0, "4"))));
 }
 
 TEST_F(NetworksTest, HalfClosedConnectionsMayBeSilentForAnHour) {
@@ -280,9 +287,10 @@ TEST_F(NetworksTest, ThousandsOfPortsLeadToAnotherNode) {
   // So many ports take seconds of CPU time, which become minutes when other suites run too.
   EXPECT_TRUE(Eventually(
       [&] { return Ask(On(kClient), {"tcp4", Ip(0), "23999"}).starts_with("many "); }, 240s));
-  for (const char* way : {"tcp4", "udp4"}) {
+  for (const char* transport : {"tcp4", "udp4"}) {
     for (const char* port : {"20000", "23999"}) {
-      EXPECT_TRUE(Hears(On(kClient), {way, Ip(0), port}, "many " + Ip(kClient) + "\n"));
+      EXPECT_TRUE(
+          AnswersMatch(On(kClient), {transport, Ip(0), port}, "many " + Ip(kClient) + "\n"));
     }
   }
   EXPECT_THAT(Node(0).log(), HasSubstr("reserve only 1024 published ports"));
@@ -313,8 +321,8 @@ TEST_F(NetworksTest, NoRequestFailsWhileKeysAndPortsChange) {
   for (const std::string port : {"8081", "8082"}) {
     Node(0).GoodCtl({"service", "update", "web", "--publish-add", port + ":80", "--update-order",
                      "start-first", "--update-delay", "2s", "--wait"});
-    EXPECT_TRUE(Hears(On(kClient), {"tcp4", Ip(1), port}, BothSee(Ip(kClient))));
-    EXPECT_TRUE(client.HearsAgain("one") && client.HearsAgain("two"));
+    EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp4", Ip(1), port}, BothTasksReport(Ip(kClient))));
+    EXPECT_TRUE(client.AwaitNewAnswer("one") && client.AwaitNewAnswer("two"));
   }
   EXPECT_THAT(client.heard(), Not(HasSubstr("error")));
 }

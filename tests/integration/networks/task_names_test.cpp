@@ -64,20 +64,20 @@ class TaskNamesTest : public LanTest {
   std::string Ask(int node, const Words& names) {
     return Execute(InTask(node) + Words{name_probe_, "ask", "127.0.0.11"} + names).out;
   }
-  testing::AssertionResult Hears(int node, const Words& names, const std::string& pattern) {
+  testing::AssertionResult ResolvesTo(int node, const Words& names, const std::string& pattern) {
     const auto fits = [&] {
-      return testing::Value(heard_ = Ask(node, names), MatchesRegex(pattern));
+      return testing::Value(last_answer_ = Ask(node, names), MatchesRegex(pattern));
     };
     if (Eventually(fits, 60s)) return testing::AssertionSuccess();
-    return testing::AssertionFailure() << heard_ << "instead of " << pattern;
+    return testing::AssertionFailure() << last_answer_ << "instead of " << pattern;
   }
 
   const std::string name_probe_ = SourceDirectory() + "/tests/integration/networks/name-probe";
   const Words idle_ = {"--args", "sleep,600"};
-  std::string heard_;
+  std::string last_answer_;
 };
 
-TEST_F(TaskNamesTest, NoQuestionIsLostWhileSwarmdIsKilledStoppedAndRestarted) {
+TEST_F(TaskNamesTest, NoDnsQueryIsLostWhileSwarmdIsKilledStoppedAndRestarted) {
   ASSERT_TRUE(Start(1));
   const Process outside(On(1) + Words{name_probe_, "serve", "127.0.0.53", "192.0.2.1"},
                         folder_ / "outside");
@@ -85,10 +85,10 @@ TEST_F(TaskNamesTest, NoQuestionIsLostWhileSwarmdIsKilledStoppedAndRestarted) {
   ASSERT_NO_FATAL_FAILURE(Create("app", 1, idle_));
   ASSERT_NO_FATAL_FAILURE(Create("db", 0, idle_));
   ASSERT_NO_FATAL_FAILURE(Create("old", 0, idle_));
-  ASSERT_TRUE(Hears(1, {"old"}, "[0-9.]+\n"));
+  ASSERT_TRUE(ResolvesTo(1, {"old"}, "[0-9.]+\n"));
   const Words names = {"db", "tasks.db", "tasks.app", "outside.test"};
-  ASSERT_TRUE(Hears(1, names, "([0-9.]+, ){3}192.0.2.1\n"));
-  const std::string right = heard_;
+  ASSERT_TRUE(ResolvesTo(1, names, "([0-9.]+, ){3}192.0.2.1\n"));
+  const std::string right = last_answer_;
   const Process client(InTask(1) + Words{name_probe_, "repeat", "127.0.0.11"} + names,
                        folder_ / "heard");
   const auto goes_on = [&] {
@@ -102,7 +102,7 @@ TEST_F(TaskNamesTest, NoQuestionIsLostWhileSwarmdIsKilledStoppedAndRestarted) {
   Node(0).GoodCtl({"service", "remove", "old"});
   EXPECT_THAT(Ask(1, {"old"}), MatchesRegex("[0-9.]+\n"));
   ASSERT_TRUE(Start(1));
-  EXPECT_TRUE(Hears(1, {"old"}, kNoSuchName));
+  EXPECT_TRUE(ResolvesTo(1, {"old"}, kNoSuchName));
 
   End(1, SIGTERM);
   EXPECT_TRUE(goes_on());
@@ -118,12 +118,12 @@ TEST_F(TaskNamesTest, OwnServersAreAskedFromInsideTheTaskAlsoOnInternalNetworks)
   Node(0).GoodCtl({"network", "create", "--name", "back", "--internal"});
   ASSERT_NO_FATAL_FAILURE(Create(
       "server", 0, {"--dns", "127.0.0.1", "--args", name_probe_ + ",serve,0.0.0.0,192.0.2.2"}));
-  EXPECT_TRUE(Hears(0, {"printer.test"}, "192.0.2.2\n"));
-  ASSERT_TRUE(Hears(0, {"server"}, "[0-9.]+\n"));
-  const std::string virtual_ip = heard_.substr(0, heard_.size() - 1);
+  EXPECT_TRUE(ResolvesTo(0, {"printer.test"}, "192.0.2.2\n"));
+  ASSERT_TRUE(ResolvesTo(0, {"server"}, "[0-9.]+\n"));
+  const std::string virtual_ip = last_answer_.substr(0, last_answer_.size() - 1);
   ASSERT_NO_FATAL_FAILURE(Create("app", 1, idle_ + Words{"--dns", virtual_ip}));
-  EXPECT_TRUE(Hears(1, {"printer.test"}, "192.0.2.2\n"));
-  EXPECT_TRUE(Hears(1, {"printer.example"}, kNoSuchName));
+  EXPECT_TRUE(ResolvesTo(1, {"printer.test"}, "192.0.2.2\n"));
+  EXPECT_TRUE(ResolvesTo(1, {"printer.example"}, kNoSuchName));
 }
 
 }  // namespace

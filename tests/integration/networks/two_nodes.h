@@ -13,13 +13,13 @@ namespace swarm::test {
 
 class TwoNodesTest : public LanTest {
  protected:
-  void StartCluster(const Words& of_network = {}) {
+  void StartCluster(const Words& network_flags = {}) {
     cluster_.defaults().plugins = {"network: {use: overlay, repair_interval: 2s}",
                                    "agent: {use: agent, describe_interval: 1s}"};
     ASSERT_TRUE(cluster_.StartNode("n0") && cluster_.StartNode("n1", "worker"));
     ASSERT_TRUE(NodeIs(Node(0), "n1", "READY"));
     for (const Words& command :
-         {Words{"network", "create", "--name", "back"} + of_network,
+         {Words{"network", "create", "--name", "back"} + network_flags,
           Words{"service", "create", "--name", "web", "--image", "none", "--mode", "global",
                 "--network", "back", "--env", "NODE={{.Node.Hostname}}", "--args",
                 probe_ + ",serve", "--publish", "8080:80", "--publish", "8080:80/udp"}}) {
@@ -42,11 +42,12 @@ class TwoNodesTest : public LanTest {
   }
   // Expects that both tasks answer, with 4000 bytes by TCP or 1440 by UDP, and that no request is
   // lost. `from` is the command prefix of the client.
-  void ExpectAnswers(const Words& from, const std::string& way, const std::string& host,
+  void ExpectAnswers(const Words& from, const std::string& transport, const std::string& host,
                      const std::string& port) {
-    SCOPED_TRACE(way + " " + host);
-    ExpectOutput([&] { return Execute(from + Words{probe_, "ask", way, host, port, "16"}).out; },
-                 testing::MatchesRegex("n0 [0-9a-f.:]+\nn1 [0-9a-f.:]+\n"));
+    SCOPED_TRACE(transport + " " + host);
+    ExpectOutput(
+        [&] { return Execute(from + Words{probe_, "ask", transport, host, port, "16"}).out; },
+        testing::MatchesRegex("n0 [0-9a-f.:]+\nn1 [0-9a-f.:]+\n"));
   }
 };
 

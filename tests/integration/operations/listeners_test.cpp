@@ -31,15 +31,15 @@ class ListenersTest : public testing::Test {
     WriteText(File("token"), "\xEF\xBB\xBF" + token_ + "\r\n");
     manager_.RunThrough({"prlimit", "--nofile=256:512"});
     ASSERT_TRUE(manager_.StartWithConfig(
-        "listen: {metrics: \"" + At(metrics_) +
+        "listen: {metrics: \"" + At(metrics_port_) +
         "\"}\nplugins:\n  control:\n    - use: controlapi\n    - {use: dockerapi, listen: \"" +
-        At(docker_) + "\", tls_certificate: " + File("server.pem") +
+        At(docker_port_) + "\", tls_certificate: " + File("server.pem") +
         ", tls_key: " + File("server-key.pem") + ", tls_ca: " + File("ca.pem") +
-        "}\n    - {use: webview, listen: \"" + At(page_) + "\", token_file: " + File("token") +
-        "}\n"))
+        "}\n    - {use: webview, listen: \"" + At(webview_port_) +
+        "\", token_file: " + File("token") + "}\n"))
         << manager_.log();
-    ASSERT_TRUE(
-        Eventually([this] { return Curl({"http://" + At(metrics_) + "/healthz"}) == "ok\n"; }));
+    ASSERT_TRUE(Eventually(
+        [this] { return Curl({"http://" + At(metrics_port_) + "/healthz"}) == "ok\n"; }));
   }
 
   static std::string At(int port) { return "127.0.0.1:" + std::to_string(port); }
@@ -52,12 +52,13 @@ class ListenersTest : public testing::Test {
   }
   // Makes two connections, so that the second may resume the TLS session of the first.
   std::string PingTwice(const std::string& client, const std::string& tls = "1.3") const {
-    const std::string url = "https://" + At(docker_) + "/_ping";
+    const std::string url = "https://" + At(docker_port_) + "/_ping";
     return Curl({"--cacert", File("ca.pem"), "--cert", File(client + ".pem"), "--key",
                  File(client + "-key.pem"), "--tls-max", tls, "-H", "Connection: close", url, url});
   }
   std::string AskPage(const std::string& path) const {
-    return Curl({"-H", "Authorization: Bearer " + token_, "http://" + At(page_) + "/api" + path});
+    return Curl(
+        {"-H", "Authorization: Bearer " + token_, "http://" + At(webview_port_) + "/api" + path});
   }
   bool Logs(const std::string& text) const {
     return Eventually([&] { return manager_.log().find(text) != std::string::npos; });
@@ -83,9 +84,9 @@ class ListenersTest : public testing::Test {
     idle_.clear();
   }
 
-  const int metrics_ = FreePort();
-  const int docker_ = FreePort();
-  const int page_ = FreePort();
+  const int metrics_port_ = FreePort();
+  const int docker_port_ = FreePort();
+  const int webview_port_ = FreePort();
   const std::string token_ = "a-token-of-some-length";
   TestNode manager_;
   std::vector<int> idle_;
@@ -94,17 +95,17 @@ class ListenersTest : public testing::Test {
 TEST_F(ListenersTest, IdleConnectionsLockNobodyOut) {
   const auto others_are_served = [this](const std::string& listener) {
     EXPECT_TRUE(Logs(listener)) << manager_.log();
-    EXPECT_EQ(Curl({"http://" + At(metrics_) + "/healthz"}), "ok\n") << listener;
+    EXPECT_EQ(Curl({"http://" + At(metrics_port_) + "/healthz"}), "ok\n") << listener;
     EXPECT_EQ(PingTwice("client"), "OKOK") << listener;
     EXPECT_EQ(Curl({"--unix-socket", File("swarmd-docker.sock"), "http://d/_ping"}), "OK");
     EXPECT_THAT(AskPage("/overview"), HasSubstr("\"services\":0")) << listener;
     EXPECT_EQ(manager_.Ctl({"node", "ls"}).code, 0) << listener;
   };
-  OpenIdle(metrics_);
+  OpenIdle(metrics_port_);
   others_are_served("listener=listen.metrics");
-  OpenIdle(page_);
+  OpenIdle(webview_port_);
   others_are_served("listener=webview");
-  OpenIdle(docker_);
+  OpenIdle(docker_port_);
   others_are_served("listener=\"Docker's API over TLS\"");
   sockaddr_un local{};
   local.sun_family = AF_UNIX;
@@ -114,7 +115,7 @@ TEST_F(ListenersTest, IdleConnectionsLockNobodyOut) {
   EXPECT_THAT(manager_.log(), testing::Not(HasSubstr("cannot accept")));
 }
 
-TEST_F(ListenersTest, ClientsOfTheTlsListenerComeBackAndStrangersAreLogged) {
+TEST_F(ListenersTest, TlsClientsCanReconnectAndRefusedCertificatesAreLogged) {
   EXPECT_EQ(PingTwice("client", "1.2"), "OKOK");
   EXPECT_EQ(PingTwice("client", "1.3"), "OKOK");
   EXPECT_THAT(PingTwice("stranger"), testing::Not(HasSubstr("OK")));

@@ -119,7 +119,7 @@ TEST_F(MonitoringTest, PrometheusReadsAManagerAndTheDashboardFindsItsNumbers) {
   prometheus.Wait();
 }
 
-TEST_F(MonitoringTest, AServiceThatFailsInALoopShowsInWhatTheRulesRead) {
+TEST_F(MonitoringTest, ACrashLoopShowsInTheMetricsOfTheAlertRules) {
   TestNode manager;
   ASSERT_TRUE(
       manager.StartWithConfig("listen: {metrics: \"127.0.0.1:0\"}\n"
@@ -176,7 +176,7 @@ TEST_F(MonitoringTest, AFullDiskIsShownAndKeepsTasksAwayUntilThereIsRoom) {
   EXPECT_TRUE(shows({"service", "ls"}, "1/1"));
 }
 
-TEST_F(MonitoringTest, ThePagesTellWhetherAWorkerCanWork) {
+TEST_F(MonitoringTest, ReadyzShowsWhetherAWorkerHasASession) {
   TestNode manager;
   ASSERT_TRUE(manager.StartWithConfig(kConfig)) << manager.log();
   EXPECT_EQ(Get(AddressOf(manager, "listen.metrics"), "/readyz").status, 200);
@@ -209,7 +209,7 @@ TEST_F(MonitoringTest, ThePagesTellWhetherAWorkerCanWork) {
   EXPECT_EQ(worker.Wait(), 0);
 }
 
-TEST_F(MonitoringTest, DebugPagesShowAndChangeTheInside) {
+TEST_F(MonitoringTest, DebugPagesListLoopsAndChangeLogLevels) {
   TestNode manager;
   ASSERT_TRUE(manager.StartWithConfig(kConfig)) << manager.log();
   const std::string address = AddressOf(manager, "listen.debug");
@@ -230,7 +230,7 @@ TEST_F(MonitoringTest, DebugPagesShowAndChangeTheInside) {
 }
 
 // Earlier releases accepted these keys unchecked, so a bad address must not prevent a start.
-TEST_F(MonitoringTest, AddressesThatCannotBeServedKeepNoNodeFromItsWork) {
+TEST_F(MonitoringTest, UnusableMetricsAndDebugAddressesDoNotPreventAStart) {
   TestNode first;
   ASSERT_TRUE(first.StartWithConfig(kConfig)) << first.log();
   const std::string taken = AddressOf(first, "listen.metrics");

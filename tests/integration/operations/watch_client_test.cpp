@@ -67,7 +67,7 @@ TEST_F(WatchClientTest, HearsOfChangesAndResumes) {
   EXPECT_THAT(resumed.out, HasSubstr("live\ncreate n1 " + std::to_string(version) + "\n"));
 }
 
-TEST_F(WatchClientTest, HearsWhatIsWrong) {
+TEST_F(WatchClientTest, ReceivesErrorsForInvalidRequests) {
   const Finished refused = Execute(Line({"1", "network", "id=a", "id_prefix=b"}));
   EXPECT_EQ(refused.out, "INVALID_ARGUMENT conflicting filters specified\n") << refused.err;
   const Finished early = Execute(Line({"1", "--from", "999999", "network"}));

@@ -39,7 +39,7 @@ std::string BugIn(std::string_view place) {
 
 // Triggers the chosen bug if it is for this place. The bugs "blocks" and "spins" last until the
 // file changes, and "hangs" lasts forever.
-void Reach(std::string_view place) {
+void TriggerBugIn(std::string_view place) {
   const std::string bug = BugIn(place);
   if (bug == "throws") throw std::runtime_error("a bug in " + std::string(place));
   if (bug == "crashes") std::raise(SIGSEGV);
@@ -59,12 +59,12 @@ class Logic final : public ComponentLogic {
  private:
   // Removes the service `by-transaction` in a transaction, and `by-call` by a call to its node.
   void Act(const View& view) {
-    Reach("component");
+    TriggerBugIn("component");
     for (const auto& service : view.Find<pb::Service>(By::NamePrefix("by-")).value()) {
       if (service->spec().annotations().name() == "by-transaction") {
         const auto remove = [id = service->id()](Transaction& tx) {
           Status removed = tx.Remove<pb::Service>(id);
-          Reach("transaction");
+          TriggerBugIn("transaction");
           return removed;
         };
         context_.Update(remove, [](const Status&) {});
@@ -73,7 +73,7 @@ class Logic final : public ComponentLogic {
       pb::RemoveServiceRequest request;
       request.set_service_id(service->id());
       CallUnary<pb::RemoveServiceResponse>(*own_node_, "/docker.swarmkit.v1.Control/RemoveService",
-                                           {}, request, [](const auto&) { Reach("reply"); });
+                                           {}, request, [](const auto&) { TriggerBugIn("reply"); });
     }
   }
 
@@ -92,7 +92,7 @@ struct SecretsGuard final : CallFilter {
   }
   void Unary(CallContextPtr context, Payload request, UnaryReply reply,
              std::shared_ptr<UnaryHandler> next) noexcept override {
-    Reach("filter");
+    TriggerBugIn("filter");
     next->Handle(std::move(context), std::move(request), std::move(reply));
   }
   void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override {
@@ -102,7 +102,7 @@ struct SecretsGuard final : CallFilter {
 
 struct Receivers final : UnaryHandler {
   void Handle(CallContextPtr /*context*/, Payload /*request*/, UnaryReply reply) noexcept override {
-    Reach("handler");
+    TriggerBugIn("handler");
     reply(Payload());
   }
 };
@@ -111,15 +111,15 @@ struct Receivers final : UnaryHandler {
 class Server final : public Provides<void> {
  public:
   static Result<std::unique_ptr<Server>> Create(InstanceContext& host) {
-    Reach("creation");
+    TriggerBugIn("creation");
     return std::make_unique<Server>(host.router());
   }
   explicit Server(Router& router) : router_(router) {}
 
   void Start(Function<void(Status)> done) noexcept override {
-    Reach("start");
+    TriggerBugIn("start");
     const auto logs = [](const ServerStreamPtr& stream, const auto& /*request*/) {
-      Reach("stream");
+      TriggerBugIn("stream");
       stream->Finish(Status::Ok());
     };
     held_.push_back(AddCallFilter(router_, std::make_shared<SecretsGuard>()).value());
@@ -133,7 +133,7 @@ class Server final : public Provides<void> {
     done(Status::Ok());
   }
   void Stop(Function<void()> done) noexcept override {
-    Reach("stop");
+    TriggerBugIn("stop");
     held_.clear();
     done();
   }
@@ -158,14 +158,14 @@ struct Plain : Provides<Role> {
 
 struct Policy final : Plain<Admission, Policy> {
   Status Check(const ServiceRequest& /*request*/) noexcept override {
-    Reach("admission");
+    TriggerBugIn("admission");
     return Status::Ok();
   }
 };
 
 struct Labels final : Plain<KnownLabels, Labels> {
   std::vector<KnownLabel> List() const noexcept override {
-    Reach("labels");
+    TriggerBugIn("labels");
     return {};
   }
 };
@@ -174,13 +174,13 @@ struct Filter final : Plain<PlacementFilter, Filter> {
   struct AnyNode final : NodeJudge {
     std::string_view reason() const noexcept override { return "never"; }
     Fit Judge(const NodeFacts& /*node*/) noexcept override {
-      Reach("judge");
+      TriggerBugIn("judge");
       return Fit::kYes;
     }
   };
   std::string_view name() const noexcept override { return "mishap"; }
   Result<std::unique_ptr<NodeJudge>> JudgeFor(const Task& /*task*/) noexcept override {
-    Reach("placement");
+    TriggerBugIn("placement");
     return std::unique_ptr<NodeJudge>(std::make_unique<AnyNode>());
   }
 };
@@ -188,7 +188,7 @@ struct Filter final : Plain<PlacementFilter, Filter> {
 struct Ranking final : Plain<PlacementRanking, Ranking> {
   std::string_view name() const noexcept override { return "emptiest"; }
   double CostOf(const NodeFacts& node) noexcept override {
-    Reach("ranking");
+    TriggerBugIn("ranking");
     return node.task_count();
   }
 };
@@ -196,13 +196,14 @@ struct Ranking final : Plain<PlacementRanking, Ranking> {
 struct Duty final : Plain<WorkerDuty, Duty> {
   void BeginDuty(const NodeInfo& /*node*/,
                  std::shared_ptr<ManagerSource> /*managers*/) noexcept override {
-    Reach("duty");
+    TriggerBugIn("duty");
   }
   void EndDuty(Function<void()> done) noexcept override { done(); }
 };
 
 Result<std::unique_ptr<Instance>> CreateCheck(InstanceContext& /*host*/) {
-  return DeclareProblems([](const View&, WallTime, std::vector<Problem>*) { Reach("check"); });
+  return DeclareProblems(
+      [](const View&, WallTime, std::vector<Problem>*) { TriggerBugIn("check"); });
 }
 
 constexpr UnitDescriptor kUnits[] = {

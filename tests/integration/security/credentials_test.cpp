@@ -63,7 +63,7 @@ TEST(CredentialsTest, ALockedManagerKeepsNoReadableLogin) {
   EXPECT_EQ(FilesWith(manager, login), "");
 }
 
-TEST(CredentialsTest, AWorkerKeepsNoLentKeyAfterACrashOrAfterLeaving) {
+TEST(CredentialsTest, AWorkerKeepsNoEngineClientKeyAfterACrashOrAfterLeaving) {
   const std::string address = FreeAddress();
   TestNode manager;
   manager.ListenOn(address);

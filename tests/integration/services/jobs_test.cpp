@@ -24,10 +24,12 @@ class JobsTest : public testing::Test {
     line.insert(line.end(), more.begin(), more.end());
     return manager_.Ctl(line);
   }
-  std::string Leave(const std::string& what) const { return "echo " + what + " >> " + left(); }
-  std::string left() const { return manager_.folder() / "left"; }
-  std::ptrdiff_t Left(char what) const {
-    const std::string text = ReadText(left());
+  std::string AppendMarkCommand(const std::string& what) const {
+    return "echo " + what + " >> " + marks_file();
+  }
+  std::string marks_file() const { return manager_.folder() / "left"; }
+  std::ptrdiff_t CountMarks(char what) const {
+    const std::string text = ReadText(marks_file());
     return std::count(text.begin(), text.end(), what);
   }
 
@@ -35,16 +37,16 @@ class JobsTest : public testing::Test {
 };
 
 TEST_F(JobsTest, EndWhenTheyHaveCompletedAndRunOnceMoreWhenTheyChange) {
-  const Finished created = Create(
-      Leave("x"), {"--replicas", "5", "--max-concurrent", "2", "--wait", "--timeout", "50s"});
+  const Finished created = Create(AppendMarkCommand("x"), {"--replicas", "5", "--max-concurrent",
+                                                           "2", "--wait", "--timeout", "50s"});
   EXPECT_EQ(created.code, 0) << created.err;
   EXPECT_THAT(created.err, HasSubstr("job: 5/5 completed\n"));
-  EXPECT_EQ(Left('x'), 5);
+  EXPECT_EQ(CountMarks('x'), 5);
   EXPECT_THAT(manager_.Ctl({"service", "ls"}).out, HasSubstr("5/5 completed"));
   const Finished again =
       manager_.Ctl({"service", "update", "job", "--force", "--wait", "--timeout", "50s"});
   EXPECT_EQ(again.code, 0) << again.err;
-  EXPECT_EQ(Left('x'), 10);
+  EXPECT_EQ(CountMarks('x'), 10);
 }
 
 TEST_F(JobsTest, SayWhenTheyHaveFailedForGood) {
@@ -56,18 +58,19 @@ TEST_F(JobsTest, SayWhenTheyHaveFailedForGood) {
 }
 
 TEST_F(JobsTest, GoOnAfterAKilledManagerWithoutRunningTwice) {
-  const Finished created =
-      Create(Leave("a") + "; sleep 1; " + Leave("z"), {"--replicas", "6", "--max-concurrent", "2"});
+  const Finished created = Create(AppendMarkCommand("a") + "; sleep 1; " + AppendMarkCommand("z"),
+                                  {"--replicas", "6", "--max-concurrent", "2"});
   ASSERT_EQ(created.code, 0) << created.err;
-  ASSERT_TRUE(Eventually([this] { return Left('z') >= 1 && Left('a') > Left('z'); }));
+  ASSERT_TRUE(
+      Eventually([this] { return CountMarks('z') >= 1 && CountMarks('a') > CountMarks('z'); }));
   manager_.process().Signal(SIGKILL);
   EXPECT_EQ(manager_.process().Wait(), 128 + SIGKILL);
   ASSERT_TRUE(manager_.Start()) << manager_.log();
   EXPECT_TRUE(Eventually([this] {
     return manager_.Ctl({"service", "ls"}).out.find("6/6 completed") != std::string::npos;
   })) << manager_.Ctl({"service", "ps", "job"}).out;
-  EXPECT_EQ(Left('a'), 6);
-  EXPECT_EQ(Left('z'), 6);
+  EXPECT_EQ(CountMarks('a'), 6);
+  EXPECT_EQ(CountMarks('z'), 6);
 }
 
 }  // namespace

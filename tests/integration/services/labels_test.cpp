@@ -45,7 +45,7 @@ TEST(LabelsTest, APolicyPermitsAndTagsAreFollowed) {
   EXPECT_TRUE(has("two")) << manager.log();
 }
 
-TEST(LabelsTest, NoneIsIgnoredInSilenceAndTheSwitchTurnsThemOn) {
+TEST(LabelsTest, IneffectiveLabelsCauseWarningsAndDefaults3EnablesThem) {
   using testing::HasSubstr;
   registry::test::RegistryServer registry;
   registry.Push("app:v1", "one");

@@ -75,7 +75,7 @@ TEST_F(SettingUpTest, DockersTutorial) {
 }
 
 // One connection sends each request right after the previous answer, as docker-py does.
-TEST_F(SettingUpTest, AClientFoundsLabelsAndLeavesWithoutAPause) {
+TEST_F(SettingUpTest, InitNodeUpdateAndLeaveNeedNoPauses) {
   if (Execute({"/usr/bin/python3", "-c", "import docker"}).code != 0)
     GTEST_SKIP() << "there is no docker library for Python";
   TestNode& node = Install("node");
@@ -142,7 +142,7 @@ TEST_F(SettingUpTest, EveryOptionHoldsThroughARestart) {
       [&] { return Field(first, "second", format) == "pause " + Ip(1) + ":6000"; }, 60s));
 }
 
-TEST_F(SettingUpTest, WhatCannotApplyLeavesTheNodeOutside) {
+TEST_F(SettingUpTest, InvalidInitOptionsCreateNoCluster) {
   TestNode& node = Install("node");
   const std::vector<std::pair<Words, std::string>> rows = {
       {{"--advertise-addr", "eth9"}, "cannot advertise"},

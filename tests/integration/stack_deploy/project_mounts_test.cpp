@@ -42,7 +42,7 @@ class StackMountsTest : public testing::Test {
     return {"stack", "deploy", "s", "--wait", "--max-failures=1", "-c", project_ / file};
   }
   // Returns the command line of a swarmctl with a new grant.
-  Words Granted(const std::string& role) {
+  Words CtlWithNewGrant(const std::string& role) {
     manager().GoodCtl(
         {"access", "grant", role, "--role", role, "--stack=s", "--out", project_ / role});
     return {swarmctl_, "-s", "tcp://" + manager().address(), "--credentials", project_ / role};
@@ -70,19 +70,19 @@ class StackMountsTest : public testing::Test {
   TwoTeams teams_;
 };
 
-TEST_F(StackMountsTest, ADeployersFilesTravelToAnotherNode) {
+TEST_F(StackMountsTest, ADeployersFilesAreCopiedToAnotherNode) {
   ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
   InProject(
       "mkdir -p conf/sub conf/none && echo hunter2 > conf/sub/key && touch conf/empty && "
       "printf '#!/bin/sh\\necho ran' > conf/run && chmod +x conf/run");
   WriteProject("./conf:/conf:ro, ./data:/conf/data", "node.role==worker");
-  const Words deploy = Granted("deployer") + Deploy();
+  const Words deploy = CtlWithNewGrant("deployer") + Deploy();
   EXPECT_THAT(Good(Execute(deploy)), AllOf(HasSubstr("mount ./conf of s_app is copied"),
                                            HasSubstr("mount ./data of s_app is the volume")));
   EXPECT_EQ(InTask("cd /conf && ./run && cat empty sub/key && ls none && ! touch new && echo kept "
                    "> data/row"),
             "ran\nhunter2\n");
-  EXPECT_THAT(Good(Execute(Granted("viewer") + Words{"secret", "ls", "--format=json"})),
+  EXPECT_THAT(Good(Execute(CtlWithNewGrant("viewer") + Words{"secret", "ls", "--format=json"})),
               AllOf(HasSubstr("./conf/sub/key"), Not(HasSubstr("\"data\": \"a"))));
   EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr("service s_app unchanged"));
 
@@ -139,7 +139,7 @@ TEST_F(StackMountsTest, AProjectRunsOnTheNodeThatItsPlanNames) {
   const auto place = [this](const std::string& service) {
     return manager().GoodCtl({"service", "ps", service, "--format={{.Node}}"});
   };
-  const Finished deployed = Execute(Granted("deployer") + Deploy());
+  const Finished deployed = Execute(CtlWithNewGrant("deployer") + Deploy());
   ASSERT_EQ(deployed.code, 0) << deployed.err;
   const std::string node = place("s_a");
   EXPECT_THAT(deployed.err, HasSubstr("Note: stack s: runs on node " + node.substr(0, 2) + ";"));

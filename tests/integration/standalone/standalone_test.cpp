@@ -92,7 +92,7 @@ class StandaloneTest : public testing::Test {
   static inline std::unique_ptr<TestCluster> cluster_;
 };
 
-TEST_F(StandaloneTest, ACommandBeginsWithItsAddressNamesAndVirtualIps) {
+TEST_F(StandaloneTest, AddressNamesAndVirtualIpsWorkWhenTheCommandStarts) {
   for (TestNode* node : {&manager(), &worker()}) {
     EXPECT_THAT(
         node->GoodDocker({"run", "--rm", "--network", "shared", "--ip", "10.44.0.99", kImage, "sh",
@@ -193,7 +193,7 @@ TEST_F(StandaloneTest, ComposeJoinsAnExternalNetwork) {
   ExpectNothingLeft(manager());
 }
 
-TEST_F(StandaloneTest, AnImageOfSuchAContainerRunsElsewhere) {
+TEST_F(StandaloneTest, ACommittedImageRunsWithoutTheOverlayNetwork) {
   manager().GoodDocker(
       {"create", "--name", "model", "--network", "shared", kImage, "echo", "plain"});
   manager().GoodDocker({"commit", "model", "copy"});

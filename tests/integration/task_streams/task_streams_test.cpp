@@ -23,7 +23,7 @@ namespace {
 using images::test::TarEntry;
 using testing::HasSubstr;
 
-constexpr auto kPatience = 60s;
+constexpr auto kStreamTimeout = 60s;
 
 std::string CtlProgram() { return BuildDirectory() + "/bin/swarmctl"; }
 
@@ -78,7 +78,7 @@ class TaskStreamsTest : public testing::Test {
   }
   bool Prints(const std::string& log, const std::string& text) {
     return Eventually([&] { return ReadText(work_ / log).find(text) != std::string::npos; },
-                      kPatience);
+                      kStreamTimeout);
   }
 
   void CheckExec(const std::string& service) {
@@ -98,8 +98,9 @@ class TaskStreamsTest : public testing::Test {
     const std::string probe = "kill -0 " + ReadText(work_ / (service + ".pid"));
     EXPECT_EQ(manager_->Ctl({"exec", service, "sh", "-c", probe}).code, 0);
     client->Signal(SIGKILL);
-    EXPECT_TRUE(Eventually(
-        [&] { return manager_->Ctl({"exec", service, "sh", "-c", probe}).code == 1; }, kPatience))
+    EXPECT_TRUE(
+        Eventually([&] { return manager_->Ctl({"exec", service, "sh", "-c", probe}).code == 1; },
+                   kStreamTimeout))
         << "the command outlives its client";
   }
 
@@ -131,7 +132,7 @@ class TaskStreamsTest : public testing::Test {
     EXPECT_EQ(send(1), "");
     EXPECT_TRUE(Prints(log, "a connection has failed"));
     // The answer comes only after the end of the input, so half-closing works.
-    EXPECT_TRUE(Eventually([&] { return send(2) == "3000000\n"; }, kPatience))
+    EXPECT_TRUE(Eventually([&] { return send(2) == "3000000\n"; }, kStreamTimeout))
         << ReadText(work_ / log);
   }
 
@@ -146,7 +147,7 @@ class TaskStreamsTest : public testing::Test {
     const Words tmux = {"tmux", "-f", "/dev/null", "-S", work_ / "tmux"};
     const Process server(tmux + Words{"-D"}, work_ / "tmux.log");
     ASSERT_TRUE(Eventually([&] { return Execute(tmux + Words{"-N", "list-sessions"}).code == 0; },
-                           kPatience));
+                           kStreamTimeout));
     const auto type = [&](const std::string& keys) {
       Good(Execute(tmux + Words{"send-keys", keys, "Enter"}));
     };
@@ -158,7 +159,7 @@ class TaskStreamsTest : public testing::Test {
             screen = Execute(tmux + Words{"capture-pane", "-p", "-J", "-S", "-"}).out;
             return screen.find(text) != std::string::npos;
           },
-          kPatience);
+          kStreamTimeout);
     };
     // The second shell is ended by a signal to swarmctl.
     WriteText(
@@ -185,11 +186,11 @@ class TaskStreamsTest : public testing::Test {
   }
 
   // No program that relays the file may grow in memory by the file's size.
-  void CheckLargeCopy(const std::string& service, const std::vector<TestNode*>& on_the_way) {
+  void CheckLargeCopy(const std::string& service, const std::vector<TestNode*>& relaying_nodes) {
     const std::string size = std::getenv("SWARM_SOAK") != nullptr ? "1G" : "128M";
     std::vector<int> before;
-    before.reserve(on_the_way.size());
-    for (TestNode* node : on_the_way) before.push_back(PeakMemory(*node));
+    before.reserve(relaying_nodes.size());
+    for (TestNode* node : relaying_nodes) before.push_back(PeakMemory(*node));
     const std::string sum = Good(Script("head -c " + size + " /dev/urandom | tee large | cksum"));
     const Words measured = {
         "python3", "-c",
@@ -198,25 +199,25 @@ class TaskStreamsTest : public testing::Test {
         "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss // 1024)"};
     const auto copy = [&](const std::string& from, const std::string& to, const std::string& log) {
       Process client(measured + Words{CtlProgram(), "-s", manager_->socket(), "cp", from, to}, log);
-      EXPECT_EQ(client.Wait(5 * kPatience), 0) << ReadText(log);
+      EXPECT_EQ(client.Wait(5 * kStreamTimeout), 0) << ReadText(log);
       EXPECT_LT(std::atoi(ReadText(log).c_str()), 128) << "MiB in swarmctl, for " << from;
     };
     copy(work_ / "large", service + ":/tmp", work_ / "upload");
     copy(service + ":/tmp/large", work_ / "copy", work_ / "download");
     EXPECT_EQ(Good(Script("cksum < copy; rm large copy")), sum);
     for (std::size_t i = 0; i < before.size(); ++i) {
-      EXPECT_LT(PeakMemory(*on_the_way[i]) - before[i], 64) << on_the_way[i]->name();
+      EXPECT_LT(PeakMemory(*relaying_nodes[i]) - before[i], 64) << relaying_nodes[i]->name();
     }
   }
 
   TemporaryFolder work_;
-  DockerEngine by_address_;  // outlives the cluster, which ends its tasks
+  DockerEngine pool_engine_;  // outlives the cluster, which ends its tasks
   TestCluster cluster_;
   Member* manager_ = nullptr;
   std::map<std::string, int> ports_;
 };
 
-TEST_F(TaskStreamsTest, ThreeNodesOfWhichOneTakesNoConnections) {
+TEST_F(TaskStreamsTest, ExecCopyAndForwardReachAWorkerThatAcceptsNoConnections) {
   cluster_.MakeLan(3);
   cluster_.defaults() = {
       .host = Host::kLan,
@@ -273,21 +274,21 @@ TEST_F(TaskStreamsTest, ThreeNodesOfWhichOneTakesNoConnections) {
   };
   const auto to_worker = open(follower, "box", "to-worker");
   worker.Kill();
-  EXPECT_EQ(to_worker->Wait(kPatience), 255);
+  EXPECT_EQ(to_worker->Wait(kStreamTimeout), 255);
   EXPECT_THAT(ReadText(work_ / "to-worker"), HasSubstr("lost the connection to node worker"));
   ASSERT_TRUE(worker.StartAsEntered());
 
   const auto to_leader = open(follower, "near", "to-leader");
   const auto at_leader = open(leader, "near", "at-leader");
   leader.Kill();
-  EXPECT_EQ(to_leader->Wait(kPatience), 255);
+  EXPECT_EQ(to_leader->Wait(kStreamTimeout), 255);
   EXPECT_THAT(ReadText(work_ / "to-leader"), HasSubstr("lost the connection to node leader"));
-  EXPECT_EQ(at_leader->Wait(kPatience), 255);
+  EXPECT_EQ(at_leader->Wait(kStreamTimeout), 255);
   EXPECT_THAT(ReadText(work_ / "at-leader"), HasSubstr("lost the connection to the manager"));
   ASSERT_TRUE(leader.StartAsEntered());
   for (const char* service : {"box", "near"}) {
-    EXPECT_TRUE(
-        Eventually([&] { return follower.Ctl({"exec", service, "id"}).code == 0; }, kPatience));
+    EXPECT_TRUE(Eventually([&] { return follower.Ctl({"exec", service, "id"}).code == 0; },
+                           kStreamTimeout));
   }
 }
 
@@ -332,7 +333,7 @@ TEST_F(TaskStreamsTest, StalledStreamsDelayNoHeartbeat) {
   EXPECT_EQ(Good(Script("head -c 20000000 a | wc -l")), "10000000\n");
 }
 
-TEST_F(TaskStreamsTest, ALinkFromOneCopyDoesNotLeadTheNextOneElsewhere) {
+TEST_F(TaskStreamsTest, ACopyDoesNotFollowASymlinkLeftByAnEarlierCopy) {
   ASSERT_TRUE(cluster_.StartNode("manager"));
   manager_ = &cluster_["manager"];
   CreateProcessService("plain", "manager");
@@ -346,7 +347,7 @@ TEST_F(TaskStreamsTest, ALinkFromOneCopyDoesNotLeadTheNextOneElsewhere) {
   EXPECT_THAT(done.err, HasSubstr("cannot copy to to-file: it is a link"));
 }
 
-TEST_F(TaskStreamsTest, EnginesWhileOneOfThemLeads) {
+TEST_F(TaskStreamsTest, StreamsWorkWhileADockerEngineLeads) {
   TestEngine& engine = cluster_.AddEngine();
   ASSERT_TRUE(cluster_.Enter(engine));
   TestNode& node = cluster_.AddNodeWith({.name = "ours", .host = Host::kOwn, .engine = true});
@@ -368,11 +369,11 @@ TEST_F(TaskStreamsTest, EnginesWhileOneOfThemLeads) {
 }
 
 TEST_F(TaskStreamsTest, AnEngineByAddress) {
-  ASSERT_TRUE(by_address_.Start()) << by_address_.log();
+  ASSERT_TRUE(pool_engine_.Start()) << pool_engine_.log();
   TestNode& node = cluster_.AddNodeWith(
       {.executor = "{use: sim}",
        .plugins = {"components: [{use: defaults}, {use: engine-pool, engines: ['" +
-                   by_address_.address() + "'], docker: {pull: missing}}]"}});
+                   pool_engine_.address() + "'], docker: {pull: missing}}]"}});
   ASSERT_TRUE(cluster_.Enter(node));
   manager_ = &node;
   CreateService("box", "node.role==worker", {"--image", "busybox:latest"});

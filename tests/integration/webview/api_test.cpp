@@ -190,7 +190,7 @@ except OSError: print('refused'))",
   EXPECT_EQ(ask("other"), "refused\n");
 }
 
-TEST(WebviewStartTest, OthersCannotReadAlong) {
+TEST(WebviewStartTest, ANonLoopbackAddressRequiresTls) {
   TestNode manager;
   EXPECT_FALSE(manager.StartWithConfig(
       "plugins: {control: [{use: controlapi}, {use: webview, listen: \"0.0.0.0:0\"}]}\n"));

@@ -319,7 +319,7 @@ TEST_F(PageTest, ADeployerHasATerminalInItsOwnStackOnly) {
   EXPECT_TRUE(page.Shows("Not found", "h1"));
 }
 
-TEST_F(PageTest, OutputGoesOnWithANewLeaderAndALostMajorityIsABanner) {
+TEST_F(PageTest, LogsContinueWithANewLeaderAndALostMajorityShowsABanner) {
   for (const char* name : {"n1", "n2", "n3"}) Add(name);
   cluster_.MarkWorker(Add("n4", "worker"));
   ASSERT_TRUE(cluster_.AwaitManagers(3));

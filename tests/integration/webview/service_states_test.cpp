@@ -26,7 +26,7 @@ struct StateCase {
   int missing = 0;
 };
 
-Words EndsWith(int code) {
+Words FlagsToExitWith(int code) {
   return {"--container-label", "sim.run=200ms", "--container-label",
           "sim.exit=" + std::to_string(code)};
 }
@@ -38,20 +38,20 @@ std::vector<StateCase> StateCases() {
   const std::string exit = "task: non-zero exit (3)";
   return {
       {"quits",
-       EndsWith(0) + loop,
+       FlagsToExitWith(0) + loop,
        {},
        "failing",
        "0/1",
        again + "its command exits with code 0 instead of staying up",
        1},
       {"everywhere",
-       EndsWith(3) + Words{"--mode", "global", "--restart-condition", "none"},
+       FlagsToExitWith(3) + Words{"--mode", "global", "--restart-condition", "none"},
        {},
        "failing",
        "0/1",
        exit,
        1},
-      {"mended", EndsWith(3) + loop, {"--container-label", "sim.run=1h"}, "running", "1/1"},
+      {"mended", FlagsToExitWith(3) + loop, {"--container-label", "sim.run=1h"}, "running", "1/1"},
       {"paused",
        {"--update-order", "start-first", "--restart-condition", "none"},
        {"--container-label", "sim.start-error=no key"},
@@ -66,8 +66,8 @@ std::vector<StateCase> StateCases() {
        "no suitable node (1 node not available for new tasks; scheduling constraints not satisfied "
        "on 1 node); unmet: node.hostname==none",
        1},
-      {"failed", EndsWith(3) + job, {}, "failing", "0/1 completed", exit},
-      {"done", EndsWith(0) + job, {}, "complete", "1/1 completed"},
+      {"failed", FlagsToExitWith(3) + job, {}, "failing", "0/1 completed", exit},
+      {"done", FlagsToExitWith(0) + job, {}, "complete", "1/1 completed"},
       {"off", {"--replicas", "0"}, {}, "stopped", "0/0"},
   };
 }
@@ -88,17 +88,17 @@ class ServiceStatesTest : public testing::Test {
     return "absent";
   }
 
-  Views Ask(const StateCase& one) {
+  Views CollectViews(const StateCase& one) {
     TestNode& manager = cluster_["n1"];
     const auto listed = [&](const char* kind, const std::string& fields) {
       return RestOfLine(manager.Ctl({kind, "ls", "--format", "{{.Name}} " + fields}).out,
                         one.name + " ");
     };
     const std::string token(base::Trim(ReadText(manager.state() + "/webview-token")));
-    const auto page = nlohmann::json::parse(
-        Fetch("http://" + page_ + "/api/services?search=" + one.name, token))["items"][0];
+    const auto page = nlohmann::json::parse(Fetch(
+        "http://" + webview_address_ + "/api/services?search=" + one.name, token))["items"][0];
     const bool job = page["mode"] == "job";
-    const std::string metrics = Fetch("http://" + metrics_ + "/metrics");
+    const std::string metrics = Fetch("http://" + metrics_address_ + "/metrics");
     const std::string label = "{service=\"" + one.name + "\"} ";
     // In top, the cell Replicas comes before the usage, and the cell Problem after it.
     const std::string row = RestOfLine(manager.Ctl({"top"}).out, one.name + " ");
@@ -124,11 +124,11 @@ class ServiceStatesTest : public testing::Test {
         {"failing", one.state == "failing" ? "1" : "0"},
         {"missing", std::to_string(one.missing)}};
     Views seen;
-    (void)Eventually([&] { return (seen = Ask(one)) == expected; }, 60s);
+    (void)Eventually([&] { return (seen = CollectViews(one)) == expected; }, 60s);
     EXPECT_EQ(seen, expected) << one.name;
   }
   // Brings the service into the case's state, and returns the result of the last --wait.
-  Finished Bring(const StateCase& one) {
+  Finished BringIntoState(const StateCase& one) {
     // Only the timeout ends the wait for a task that has no node.
     const Words wait = {"--wait", "--timeout", one.name == "unplaced" ? "5s" : "50s"};
     Finished last =
@@ -139,8 +139,8 @@ class ServiceStatesTest : public testing::Test {
     return cluster_["n1"].Ctl(Words{"service", "update", one.name} + one.update + wait);
   }
 
-  const std::string page_ = FreeAddress();
-  const std::string metrics_ = FreeAddress();
+  const std::string webview_address_ = FreeAddress();
+  const std::string metrics_address_ = FreeAddress();
   TestCluster cluster_{{.executor = "{use: sim}"}, AtEnd::kKill};
 };
 
@@ -150,14 +150,14 @@ TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
        .executor = "{use: sim}",
        .plugins =
            {"components: [{use: defaults}, {use: usage, interval: 200ms, named_metrics: 20}]",
-            "control: [{use: defaults}, {use: webview, listen: \"" + page_ + "\"}]"},
-       .yaml = {"listen: {metrics: \"" + metrics_ + "\"}"}});
+            "control: [{use: defaults}, {use: webview, listen: \"" + webview_address_ + "\"}]"},
+       .yaml = {"listen: {metrics: \"" + metrics_address_ + "\"}"}});
   ASSERT_TRUE(cluster_.Enter(manager));
   manager.GoodCtl({"cluster", "update", "default", "--heartbeatperiod", "2s"});
   ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
   ASSERT_TRUE(NodeIs(manager, "n2", "READY"));
   const StateCase moved = {"moved", {"--replicas", "4"}, {}, "running", "4/4"};
-  EXPECT_EQ(Bring(moved).code, 0);
+  EXPECT_EQ(BringIntoState(moved).code, 0);
   const StateCase left = {
       "left",
       {"--mount", "type=volume,source=data,target=/data", "--constraint", "node.hostname==n2"},
@@ -168,7 +168,7 @@ TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
       "data with it (`swarmctl volume export data FILE --node n2`, then `swarmctl volume import "
       "data FILE --node n1 --stop --replace`); afterwards, or if you do not need that data, run "
       "`swarmctl volume forget data --node n2`"};
-  EXPECT_EQ(Bring(left).code, 0);
+  EXPECT_EQ(BringIntoState(left).code, 0);
   cluster_["n2"].Kill();
   ASSERT_TRUE(NodeIs(manager, "n2", "DOWN"));
   ExpectEverywhere(moved);
@@ -179,7 +179,7 @@ TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
   ExpectEverywhere(left);
 
   for (const StateCase& one : StateCases()) {
-    const Finished waited = Bring(one);
+    const Finished waited = BringIntoState(one);
     EXPECT_EQ(waited.code == 0, one.reason.empty()) << one.name << ": " << waited.err;
     const std::size_t colon = one.reason.rfind(':');
     EXPECT_THAT(waited.err, HasSubstr(one.reason.substr(colon == std::string::npos ? 0 : colon)));
@@ -187,9 +187,13 @@ TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
   }
   EXPECT_EQ(manager.GoodCtl({"info", "--format", "{{.ServicesFailing}} {{.ServicesPaused}}"}),
             "4 1\n");
-  EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_ + "/metrics"), "swarm_services_failing "), "4");
-  EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_ + "/metrics"), "swarm_services_paused "), "1");
-  EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_ + "/metrics"), "swarm_services_degraded "), "1");
+  EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_address_ + "/metrics"), "swarm_services_failing "),
+            "4");
+  EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_address_ + "/metrics"), "swarm_services_paused "),
+            "1");
+  EXPECT_EQ(
+      RestOfLine(Fetch("http://" + metrics_address_ + "/metrics"), "swarm_services_degraded "),
+      "1");
 }
 
 }  // namespace

@@ -142,7 +142,7 @@ TEST_P(LostNodesTest, ANodeThatReturnsAloneGetsTheTasksOfTheOthers) {
   EXPECT_EQ(Wanted(By::TaskState(pb::RUNNING)), Wanted());
 }
 
-TEST_P(LostNodesTest, ACloneIsRefusedUntilAPersonChoosesIt) {
+TEST_P(LostNodesTest, ACloneIsRefusedUntilTheReplaceMachineLabelIsSet) {
   AddService("web", [](pb::ServiceSpec&) {});
   const auto before = Wanted();
   const std::string address = Stored(nodes[0]).status().addr();

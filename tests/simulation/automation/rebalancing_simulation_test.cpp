@@ -61,7 +61,7 @@ class RebalancingWorld : public WholeWorld {
     return out;
   }
   // Runs until `condition` holds, and returns the lowest number of serving tasks during that time.
-  std::size_t LeastUntil(const std::function<bool()>& condition, Duration limit = 10min) {
+  std::size_t FewestServingUntil(const std::function<bool()>& condition, Duration limit = 10min) {
     std::size_t least = 1000;
     EXPECT_TRUE(Until(
         [&] {
@@ -75,21 +75,21 @@ class RebalancingWorld : public WholeWorld {
 
 using Counts = std::map<std::string, int>;
 
-TEST(RebalancingTest, ANewNodeGetsItsPart) {
+TEST(RebalancingTest, ANewNodeGetsItsShareOfTasks) {
   RebalancingWorld world;
   world.AddNodes({"a", "b"});
   world.Lead();
   world.AddWeb(6);
   world.sim().RunFor(1min);
   world.AddNode("c");
-  const std::size_t least =
-      world.LeastUntil([&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}, {"c", 2}}; });
+  const std::size_t least = world.FewestServingUntil(
+      [&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}, {"c", 2}}; });
   EXPECT_GE(least, 5u) << "tasks must move one at a time";
   world.sim().RunFor(1min);
   EXPECT_TRUE(world.OneTaskInEachSlot());
 }
 
-TEST(RebalancingTest, ANodeThatCameBackGetsItsPart) {
+TEST(RebalancingTest, ANodeThatCameBackGetsItsShareOfTasks) {
   RebalancingWorld world;
   world.AddNodes({"a", "b"});
   world.Lead();
@@ -111,10 +111,11 @@ TEST(RebalancingTest, StartFirstLosesNoTaskForAMoment) {
   });
   world.sim().RunFor(1min);
   world.AddNode("b");
-  EXPECT_EQ(world.LeastUntil([&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}}; }), 4u);
+  EXPECT_EQ(world.FewestServingUntil([&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}}; }),
+            4u);
 }
 
-TEST(RebalancingTest, ALabelForbidsIt) {
+TEST(RebalancingTest, TheLabelRebalanceFalsePreventsMoves) {
   RebalancingWorld world;
   world.AddNodes({"a"});
   world.Lead();
@@ -143,7 +144,7 @@ TEST(RebalancingTest, ANodeThatFailsIsLeftAlone) {
     return task.node_id == "b";
   };
   world.AddNode("b");
-  EXPECT_EQ(world.LeastUntil([&] { return failed.size() >= 1; }), 4u);
+  EXPECT_EQ(world.FewestServingUntil([&] { return failed.size() >= 1; }), 4u);
   world.sim().RunFor(9min);
   EXPECT_LE(failed.size(), 3u);
   EXPECT_EQ(world.Counts(), (Counts{{"a", 4}}));
@@ -219,7 +220,7 @@ TEST(RebalancingTest, AChangeOfTheServiceLosesNoSlot) {
 }
 
 // Random clusters must settle, after which no further task is created.
-TEST(RebalancingTest, Ends) {
+TEST(RebalancingTest, RandomClustersSettle) {
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
     RebalancingWorld world(seed);
     const auto draw = [&world](std::uint64_t limit) { return world.sim().random().Below(limit); };
@@ -282,7 +283,7 @@ TEST(RebalancingTest, FailingServicesMoveNoHealthyTask) {
   }
 }
 
-TEST(RebalancingTest, TasksThatFailedOnceAttractNoneAndMoveAgainLater) {
+TEST(RebalancingTest, FailedTasksCauseNoMovesAndAreRebalancedOnlyLater) {
   RebalancingWorld world;
   world.AddNodes({"a", "b"});
   world.Lead();

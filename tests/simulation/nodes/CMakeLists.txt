@@ -9,4 +9,4 @@ swarm_add_test(nodes_simulation_test LABEL simulation TIMEOUT 36000
           volumes_simulation_test.cpp
   LINK swarm_core_internal swarm_pki spdlog::spdlog ${descriptors} swarm_spec swarm_test_extremes)
 swarm_long_cases(nodes_simulation_test WHOLE AcceptedExtremesTest.*
-  SEEDED *.EveryClusterComesBackWithoutAHand *.EveryAnswerHoldsInAnyOrderOfEvents *.NoSecondWriterAndNoSilentEmptyVolume)
+  SEEDED *.EveryClusterRecoversWithoutAnOperator *.EveryAnswerHoldsInAnyOrderOfEvents *.NoSecondWriterAndNoSilentEmptyVolume)

@@ -30,7 +30,7 @@ constexpr int kManagers = 3;
 // A request with a text of this length is beyond every limit, but a server still reads it.
 constexpr std::int64_t kLongestText = 2'000'000;
 
-bool Soaks() { return std::getenv("SWARM_SOAK") != nullptr; }
+bool IsSoakRun() { return std::getenv("SWARM_SOAK") != nullptr; }
 
 // Includes the simulated disks. Under a sanitizer, the result is always 0.
 std::int64_t HeapBytes() {
@@ -57,32 +57,32 @@ class ManagerGroup {
         config.join.token = token;
       });
       nodes_.PowerOn(at);
-      EXPECT_TRUE(Eventually([&] { return nodes_.ready(at); })) << nodes_.last_words(at);
+      EXPECT_TRUE(Eventually([&] { return nodes_.ready(at); })) << nodes_.exit_error(at);
     }
     pb::CreateSecretRequest secret;
     secret.mutable_spec()->mutable_annotations()->set_name("secret");
     secret.mutable_spec()->set_data("x");
-    secret_id_ = Must<pb::CreateSecretResponse>("CreateSecret", secret).secret().id();
+    secret_id_ = AskOrFail<pb::CreateSecretResponse>("CreateSecret", secret).secret().id();
     pb::CreateConfigRequest config;
     config.mutable_spec()->mutable_annotations()->set_name("config");
     config.mutable_spec()->set_data("x");
-    config_id_ = Must<pb::CreateConfigResponse>("CreateConfig", config).config().id();
+    config_id_ = AskOrFail<pb::CreateConfigResponse>("CreateConfig", config).config().id();
   }
 
   ~ManagerGroup() { nodes_.StopAll(); }
 
   template <class Reply, class Request>
   Result<Reply> Ask(const std::string& method, const Request& request) {
-    return nodes_.Ask<Reply>(through_, method, request);
+    return nodes_.Ask<Reply>(called_manager_, method, request);
   }
   template <class Reply, class Request>
-  Reply Must(const std::string& method, const Request& request) {
+  Reply AskOrFail(const std::string& method, const Request& request) {
     auto reply = Ask<Reply>(method, request);
     EXPECT_TRUE(reply.ok()) << method << ": " << reply.status();
     return reply.ok() ? *std::move(reply) : Reply();
   }
   pb::Cluster Cluster() {
-    const auto all = Must<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
+    const auto all = AskOrFail<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
     return all.clusters().empty() ? pb::Cluster() : all.clusters(0);
   }
   pb::ListNodesResponse ListNodes() {
@@ -103,7 +103,7 @@ class ManagerGroup {
   std::string Create(const pb::ServiceSpec& spec) {
     pb::CreateServiceRequest request;
     *request.mutable_spec() = spec;
-    return Must<pb::CreateServiceResponse>("CreateService", request).service().id();
+    return AskOrFail<pb::CreateServiceResponse>("CreateService", request).service().id();
   }
 
   void ExpectSmallServiceToRun() {
@@ -120,14 +120,14 @@ class ManagerGroup {
   void ExpectToSurviveFailover() {
     const int leader = Leader();
     ASSERT_GE(leader, 0) << "no manager leads";
-    for (int at = 0; at < kManagers; ++at) EXPECT_EQ(nodes_.last_words(at), "") << NameOf(at);
+    for (int at = 0; at < kManagers; ++at) EXPECT_EQ(nodes_.exit_error(at), "") << NameOf(at);
     nodes_.PowerOff(leader);
-    through_ = (leader + 1) % kManagers;
+    called_manager_ = (leader + 1) % kManagers;
     EXPECT_TRUE(Eventually([&] { return Leader() >= 0; })) << "no manager takes over";
     nodes_.PowerOn(leader);
-    through_ = leader;
+    called_manager_ = leader;
     EXPECT_TRUE(Eventually([&] { return nodes_.ready(leader) && Leader() >= 0; }))
-        << "the old leader does not start: " << nodes_.last_words(leader);
+        << "the old leader does not start: " << nodes_.exit_error(leader);
     ExpectSmallServiceToRun();
     constexpr std::int64_t kMostHeapBytes = std::int64_t{1} << 30;
     EXPECT_LT(HeapBytes() - heap_before_, kMostHeapBytes);
@@ -153,7 +153,7 @@ class ManagerGroup {
 
   const std::int64_t heap_before_ = HeapBytes();
   Nodes nodes_;
-  int through_ = 0;
+  int called_manager_ = 0;
   int names_ = 0;
   std::string secret_id_;
   std::string config_id_;
@@ -181,7 +181,7 @@ class Walk {
     }
     ASSERT_FALSE(accepted_alone.empty());
     Simulation choices(test::ExtremesSeed());
-    const std::size_t rounds = accepted_alone.size() / (Soaks() ? 1 : 8) + 1;
+    const std::size_t rounds = accepted_alone.size() / (IsSoakRun() ? 1 : 8) + 1;
     for (std::size_t round = 0; round < rounds && !testing::Test::HasFailure(); ++round) {
       const int count = 2 + static_cast<int>(choices.random().Below(7));
       (void)Send(test::Choose(accepted_alone, count, choices.random()));
@@ -229,27 +229,28 @@ class Walk {
     }
     ++accepted_;
     use(*group_, *reply);
-    held_.push_back(test::Describe(extremes));
+    accepted_in_group_.push_back(test::Describe(extremes));
     // Limit the bytes per group, because the simulated disks are in memory.
     constexpr std::size_t kBytesForGroup = std::size_t{4} << 20;
-    held_bytes_ += request.ByteSizeLong();
-    if (std::ssize(held_) >= requests_for_group || held_bytes_ >= kBytesForGroup) FinishGroup();
+    bytes_in_group_ += request.ByteSizeLong();
+    if (std::ssize(accepted_in_group_) >= requests_for_group || bytes_in_group_ >= kBytesForGroup)
+      FinishGroup();
     return Status::Ok();
   }
 
   void FinishGroup() {
     if (!group_) return;
-    SCOPED_TRACE("after " + testing::PrintToString(held_));
+    SCOPED_TRACE("after " + testing::PrintToString(accepted_in_group_));
     group_->ExpectSmallServiceToRun();
     group_->ExpectToSurviveFailover();
     group_.reset();
-    held_.clear();
-    held_bytes_ = 0;
+    accepted_in_group_.clear();
+    bytes_in_group_ = 0;
   }
 
   std::unique_ptr<ManagerGroup> group_;
-  std::vector<std::string> held_;  // the extremes that the group has accepted
-  std::size_t held_bytes_ = 0;
+  std::vector<std::string> accepted_in_group_;  // the extremes that the group has accepted
+  std::size_t bytes_in_group_ = 0;
   int accepted_ = 0;
   int refused_ = 0;
   int groups_ = 0;
@@ -288,7 +289,7 @@ TEST(AcceptedExtremesTest, Services) {
     const pb::ServiceSpec& spec = request.spec();
     const bool most = services::WantedTasks(spec) == services::kMaxTasks &&
                       (spec.has_replicated() || spec.replicated_job().max_concurrent() > 1);
-    return Soaks() || !most;
+    return IsSoakRun() || !most;
   };
   // The fields for updates take effect only during an update, so start an update.
   walk.use = [](ManagerGroup& group, const pb::CreateServiceResponse& created) {
@@ -297,7 +298,7 @@ TEST(AcceptedExtremesTest, Services) {
     for (const auto how : {pb::UpdateServiceRequest::NONE, pb::UpdateServiceRequest::PREVIOUS}) {
       pb::GetServiceRequest get;
       get.set_service_id(created.service().id());
-      const pb::Service now = group.Must<pb::GetServiceResponse>("GetService", get).service();
+      const pb::Service now = group.AskOrFail<pb::GetServiceResponse>("GetService", get).service();
       pb::UpdateServiceRequest update;
       update.set_service_id(now.id());
       *update.mutable_service_version() = now.meta().version();
@@ -403,7 +404,7 @@ TEST(AcceptedExtremesTest, Resources) {
   walk.base = [](ManagerGroup& group) {
     pb::CreateExtensionRequest kind;
     kind.mutable_annotations()->set_name(group.NewName());
-    group.Must<pb::CreateExtensionResponse>("CreateExtension", kind);
+    group.AskOrFail<pb::CreateExtensionResponse>("CreateExtension", kind);
     pb::CreateResourceRequest request;
     request.mutable_annotations()->set_name(group.NewName());
     request.set_kind(kind.annotations().name());

@@ -100,13 +100,13 @@ class History {
         nodes_.Ask<pb::ListClustersResponse>(kPeer, "ListClusters", pb::ListClustersRequest());
     if (!listed.ok()) return listed.status().ToString();
     tokens_ = listed->clusters(0).root_ca().join_tokens();
-    for (int round = 0; round < 30 && broken_.empty(); ++round) {
+    for (int round = 0; round < 30 && violation_.empty(); ++round) {
       Act();
       Pause();
     }
-    if (broken_.empty()) Finish();
+    if (violation_.empty()) Finish();
     nodes_.StopAll();
-    return broken_;
+    return violation_;
   }
 
  private:
@@ -115,8 +115,8 @@ class History {
   enum class Promise { kNothing, kOutside, kMember };
 
   std::uint64_t Below(std::uint64_t limit) { return nodes_.simulation().random().Below(limit); }
-  void Break(const std::string& promise) {
-    if (broken_.empty()) broken_ = promise;
+  void RecordViolation(const std::string& promise) {
+    if (violation_.empty()) violation_ = promise;
   }
 
   Membership::Now Look() const {
@@ -131,16 +131,18 @@ class History {
           if (ClientPlugin::current == nullptr) return condition();
           const Membership::Now now = Look();
           const bool outside = now.standing == Standing::kOutside;
-          if (promise_ == Promise::kOutside && !outside) Break("the node should be outside");
+          if (promise_ == Promise::kOutside && !outside)
+            RecordViolation("the node should be outside");
           if (promise_ == Promise::kMember &&
               (outside || (!now.node_id.empty() && now.node_id != id_)))
-            Break("the node should still be " + id_);
+            RecordViolation("the node should still be " + id_);
           return condition();
         },
         limit);
   }
   bool AwaitAnswers(Duration limit = 3min) {
-    return RunUntil([this] { return open_.empty() && ClientPlugin::current != nullptr; }, limit);
+    return RunUntil(
+        [this] { return pending_requests_.empty() && ClientPlugin::current != nullptr; }, limit);
   }
 
   void Pause() {
@@ -152,7 +154,8 @@ class History {
   }
 
   void Act() {
-    if (!RunUntil([] { return ClientPlugin::current != nullptr; })) return Break("no node starts");
+    if (!RunUntil([] { return ClientPlugin::current != nullptr; }))
+      return RecordViolation("no node starts");
     const Standing standing = ClientPlugin::current->membership.Look().standing;
     if (Below(6) == 0) return Interrupt(standing);
     // Most requests fit the node's current state, so that the node reaches every state.
@@ -176,7 +179,7 @@ class History {
     ++disturbances_;
     if (cut) {
       nodes_.PowerOff(kSubject);
-      open_.clear();
+      pending_requests_.clear();
       ClientPlugin::current = nullptr;
       nodes_.taken_addresses().clear();
       return nodes_.PowerOn(kSubject);
@@ -184,20 +187,21 @@ class History {
     const std::uint64_t starts = nodes_.starts(kSubject);
     nodes_.Terminate(kSubject);
     if (!RunUntil([&] { return nodes_.starts(kSubject) != starts; }))
-      Break("the node did not stop");
-    if (!open_.empty()) Break("the node stopped without an answer to " + *open_.begin());
+      RecordViolation("the node did not stop");
+    if (!pending_requests_.empty())
+      RecordViolation("the node stopped without an answer to " + *pending_requests_.begin());
   }
 
   // Records a request as pending, and returns the callback for its answer.
-  Function<void(Status)> Open(const std::string& name, Function<void(const Status&)> then) {
-    if (!open_.empty()) ++tally_["requests that cross others"];
+  Function<void(Status)> BeginRequest(const std::string& name, Function<void(const Status&)> then) {
+    if (!pending_requests_.empty()) ++tally_["requests that cross others"];
     if (!ClientPlugin::current->started) ++tally_["requests while plugins start"];
     ++disturbances_;
-    return
-        [this, entry = open_.insert(name), then = std::move(then)](const Status& status) mutable {
-          open_.erase(entry);
-          then(status);
-        };
+    return [this, entry = pending_requests_.insert(name),
+            then = std::move(then)](const Status& status) mutable {
+      pending_requests_.erase(entry);
+      then(status);
+    };
   }
 
   template <class Request>
@@ -213,14 +217,14 @@ class History {
   // `valid` is true if nothing is wrong with the request itself.
   template <class Request>
   void Enter(const std::string& method, Request request, bool valid) {
-    const bool alone = promise_ == Promise::kOutside && open_.empty();
+    const bool alone = promise_ == Promise::kOutside && pending_requests_.empty();
     if (promise_ == Promise::kOutside) promise_ = Promise::kNothing;
     const auto answered = [this, method, valid, alone,
                            count = disturbances_ + 1](const Status& status) {
       const bool undisturbed = alone && count == disturbances_;
       nodes_.taken_addresses().clear();
       if (status.ok()) return Entered(method);
-      if (undisturbed && valid) Break(method + " failed: " + status.message());
+      if (undisturbed && valid) RecordViolation(method + " failed: " + status.message());
       if (status.code() == Code::kAborted) {
         ++tally_["entries that were taken back"];
         ClientPlugin::current = nullptr;
@@ -229,12 +233,12 @@ class History {
         promise_ = Promise::kOutside;
       }
     };
-    Call(method, std::move(request), Open(method, answered));
+    Call(method, std::move(request), BeginRequest(method, answered));
   }
 
   void Entered(const std::string& method) {
-    if (open_.contains("leave") || ClientPlugin::current == nullptr) return;
-    if (promise_ == Promise::kMember) Break("the node entered a second cluster");
+    if (pending_requests_.contains("leave") || ClientPlugin::current == nullptr) return;
+    if (promise_ == Promise::kMember) RecordViolation("the node entered a second cluster");
     const Membership::Now now = Look();
     ++tally_[method + (now.standing == Standing::kManager ? " as a manager" : " as a worker")];
     promise_ = Promise::kMember;
@@ -270,10 +274,10 @@ class History {
 
   void Force() {
     // Outside a cluster, this request creates a cluster, which Init already covers.
-    if (promise_ != Promise::kMember || !open_.empty()) return;
+    if (promise_ != Promise::kMember || !pending_requests_.empty()) return;
     swarmd::v1::InitClusterRequest request;
     request.set_force_new_cluster(true);
-    Call("InitCluster", std::move(request), Open("force", [this](const Status& status) {
+    Call("InitCluster", std::move(request), BeginRequest("force", [this](const Status& status) {
            if (status.ok()) ++tally_["forced new clusters"];
          }));
   }
@@ -282,8 +286,8 @@ class History {
     const bool wrong = Below(3) == 0;
     ClientPlugin::current->membership.Unlock(
         wrong ? pki::FormatUnlockKey(std::string(32, 'x')) : key_,
-        Open("unlock", [this, wrong](const Status& status) {
-          if (status.ok() && wrong) Break("a wrong key unlocked the node");
+        BeginRequest("unlock", [this, wrong](const Status& status) {
+          if (status.ok() && wrong) RecordViolation("a wrong key unlocked the node");
           if (status.ok()) ++tally_["unlocks"];
           if (status.code() == Code::kUnauthenticated) ++tally_["wrong keys"];
         }));
@@ -291,7 +295,7 @@ class History {
 
   void Leave() {
     if (promise_ == Promise::kMember) promise_ = Promise::kNothing;
-    Function<void(Status)> left = Open("leave", [this](const Status& status) {
+    Function<void(Status)> left = BeginRequest("leave", [this](const Status& status) {
       if (!status.ok()) return;
       ++tally_["departures"];
       promise_ = Promise::kOutside;
@@ -313,20 +317,23 @@ class History {
     nodes_.taken_addresses().clear();
     // Do not wait for open joins, which may hang on a cluster that has lost its quorum.
     const auto only_joins = [this] {
-      return open_.size() == open_.count("JoinCluster") && ClientPlugin::current != nullptr;
+      return pending_requests_.size() == pending_requests_.count("JoinCluster") &&
+             ClientPlugin::current != nullptr;
     };
-    for (int attempt = 0; promise_ != Promise::kOutside || !open_.empty(); ++attempt) {
-      if (attempt == 10 || !RunUntil(only_joins)) return Break("the node does not answer or leave");
-      if (open_.empty() && Look().standing == Standing::kOutside) break;
+    for (int attempt = 0; promise_ != Promise::kOutside || !pending_requests_.empty(); ++attempt) {
+      if (attempt == 10 || !RunUntil(only_joins))
+        return RecordViolation("the node does not answer or leave");
+      if (pending_requests_.empty() && Look().standing == Standing::kOutside) break;
       Leave();
-      if (!RunUntil(only_joins)) return Break("the node does not leave");
+      if (!RunUntil(only_joins)) return RecordViolation("the node does not leave");
     }
-    if (!AwaitAnswers()) return Break("no node starts");
+    if (!AwaitAnswers()) return RecordViolation("no node starts");
     promise_ = Promise::kOutside;
     swarmd::v1::InitClusterRequest request;
     request.set_auto_lock(Below(2) == 0);
     Enter("InitCluster", std::move(request), true);
-    if (!AwaitAnswers() || !broken_.empty()) return Break("the last init got no answer");
+    if (!AwaitAnswers() || !violation_.empty())
+      return RecordViolation("the last init got no answer");
     const auto version = [this]() -> std::uint64_t {
       const auto listed =
           nodes_.Ask<pb::ListNodesResponse>(kSubject, "ListNodes", pb::ListNodesRequest());
@@ -335,7 +342,8 @@ class History {
     };
     const std::uint64_t first = version();
     RunUntil([] { return false; }, 10s);
-    if (first == 0 || version() != first) Break("the node was not settled when init answered");
+    if (first == 0 || version() != first)
+      RecordViolation("the node was not settled when init answered");
   }
 
   const Fault fault_;
@@ -344,9 +352,9 @@ class History {
   Promise promise_ = Promise::kOutside;
   std::string id_;
   std::string key_ = pki::FormatUnlockKey(std::string(32, 'y'));
-  std::multiset<std::string> open_;
+  std::multiset<std::string> pending_requests_;
   int disturbances_ = 0;  // counts requests and interruptions
-  std::string broken_;
+  std::string violation_;
   Nodes nodes_;
 };
 

@@ -100,7 +100,7 @@ void Nodes::StopAll() {
 }
 
 void Nodes::StartProcess(int at) {
-  Virtual& here = machine(at);
+  VirtualMachine& here = machine(at);
   const std::string text =
       kPlugins + more_components_ + "]\n  executor: [{use: " + executor_ + ", default: true}]\n";
   auto loaded = config::Load(text, NameOf(at) + ".yaml", {},
@@ -136,7 +136,7 @@ void Nodes::StartProcess(int at) {
   setup.on_left = [raw = process.get()] { raw->left = true; };
   setup.on_closed = [this, at, raw = process.get()](const Status& why) {
     raw->closed = true;
-    machine(at).last_words = why.message();
+    machine(at).exit_error = why.message();
   };
   ++here.starts;
   auto made = node::Node::Make(std::move(setup));
@@ -147,7 +147,7 @@ void Nodes::StartProcess(int at) {
 }
 
 void Nodes::EndProcess(int at) {
-  Virtual& here = machine(at);
+  VirtualMachine& here = machine(at);
   here.ready = false;
   if (!here.process) return;
   if (!here.process->closed) {
@@ -157,9 +157,9 @@ void Nodes::EndProcess(int at) {
   here.process.reset();
 }
 
-void Nodes::Attend() {
+void Nodes::ReapAndRestart() {
   for (int at = 0; at < size(); ++at) {
-    Virtual& here = machine(at);
+    VirtualMachine& here = machine(at);
     if (here.on && here.process && here.process->closed) {
       here.start_again = simulation_.Now() + (here.process->left ? Duration() : kRestartPause);
       EndProcess(at);
@@ -173,7 +173,7 @@ bool Nodes::RunUntil(const std::function<bool()>& condition, Duration limit) {
   // Run in steps, so that a restart's pause also ends when nothing else happens.
   while (simulation_.Now() < end) {
     bool found = false;
-    const auto has_left = [](const Virtual& here) {
+    const auto has_left = [](const VirtualMachine& here) {
       return here.on && here.process && here.process->left && here.process->closed;
     };
     simulation_.RunUntil(
@@ -183,7 +183,7 @@ bool Nodes::RunUntil(const std::function<bool()>& condition, Duration limit) {
         },
         seconds(1));
     if (found) return true;
-    Attend();
+    ReapAndRestart();
   }
   return false;
 }

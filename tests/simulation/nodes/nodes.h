@@ -42,7 +42,7 @@ class Nodes {
   bool on(int at) const { return machine(at).on; }
   bool ready(int at) const { return machine(at).ready; }
   // Returns the error with which the machine's last swarmd exited, or "" if none has exited.
-  const std::string& last_words(int at) const { return machine(at).last_words; }
+  const std::string& exit_error(int at) const { return machine(at).exit_error; }
   std::uint64_t starts(int at) const { return machine(at).starts; }
 
   // Keeps the logs of the nodes that start from now on.
@@ -75,29 +75,29 @@ class Nodes {
     bool closed = false;
     bool left = false;  // has left its cluster, so swarmd recreates the node at once
   };
-  struct Virtual {
+  struct VirtualMachine {
     Machine* host = nullptr;
     Change change;
     std::ostringstream log;
     std::shared_ptr<Process> process;
     bool on = false;
     bool ready = false;
-    std::string last_words;
+    std::string exit_error;
     std::uint64_t starts = 0;
     SteadyTime start_again{};
   };
-  Virtual& machine(int at) { return machines_[static_cast<std::size_t>(at)]; }
-  const Virtual& machine(int at) const { return machines_[static_cast<std::size_t>(at)]; }
+  VirtualMachine& machine(int at) { return machines_[static_cast<std::size_t>(at)]; }
+  const VirtualMachine& machine(int at) const { return machines_[static_cast<std::size_t>(at)]; }
   void StartProcess(int at);
   void EndProcess(int at);
   // Cleans up the processes that have exited, and restarts them after a pause.
-  void Attend();
+  void ReapAndRestart();
   Result<Payload> Call(int at, const std::string& method, Payload request);
 
   Simulation simulation_;
   SecuredNetwork network_;
   host::PluginRegistry registry_;
-  std::vector<Virtual> machines_;
+  std::vector<VirtualMachine> machines_;
   Machine& client_;
   std::unique_ptr<Network> client_network_;
   std::string executor_ = "sim";

@@ -20,7 +20,7 @@ constexpr std::uint64_t kUsualRuns = 3;
 constexpr std::uint64_t kUsualRuns = 30;
 #endif
 
-TEST(NodesSimulationTest, EveryClusterComesBackWithoutAHand) {
+TEST(NodesSimulationTest, EveryClusterRecoversWithoutAnOperator) {
   const std::uint64_t only = FromEnvironment("SWARM_SEED", 0);
   const std::uint64_t first = only != 0 ? only : 1;
   const std::uint64_t count =

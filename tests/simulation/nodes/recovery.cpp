@@ -12,7 +12,7 @@ using std::chrono::hours;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-constexpr Duration kPatience = minutes(10);  // of virtual time
+constexpr Duration kRecoveryTimeout = minutes(10);  // of virtual time
 
 }  // namespace
 
@@ -39,10 +39,10 @@ void Counters::Add(const Counters& other) {
 Recovery::Recovery(std::uint64_t seed) : seed_(seed), nodes_(seed, 3) {}
 
 std::string Recovery::Run() {
-  if (std::string wrong = Form(); !wrong.empty()) return wrong;
+  if (std::string wrong = FormCluster(); !wrong.empty()) return wrong;
   const std::uint64_t steps = 6 + Below(10);
   for (std::uint64_t step = 0; step < steps; ++step) {
-    Fail();
+    InjectFault();
     Write();
     nodes_.RunUntil([] { return false; }, seconds(1 + Below(40)));
     if (Below(3) == 0) PowerOnAll();
@@ -50,7 +50,7 @@ std::string Recovery::Run() {
   return Settle();
 }
 
-std::string Recovery::Form() {
+std::string Recovery::FormCluster() {
   // Simulate a force_new_cluster setting that was never removed after an old emergency.
   if (seed_ % 3 == 0) {
     nodes_.Configure(0, [this](config::NodeConfig& config) {
@@ -59,7 +59,7 @@ std::string Recovery::Form() {
     });
   }
   nodes_.PowerOn(0);
-  if (!nodes_.RunUntil([this] { return nodes_.ready(0); }, kPatience))
+  if (!nodes_.RunUntil([this] { return nodes_.ready(0); }, kRecoveryTimeout))
     return "the founder does not start: " + Describe();
   const auto clusters =
       nodes_.Ask<pb::ListClustersResponse>(0, "ListClusters", pb::ListClustersRequest());
@@ -71,14 +71,14 @@ std::string Recovery::Form() {
       config.join.token = token;
     });
     nodes_.PowerOn(at);
-    if (!nodes_.RunUntil([this, at] { return nodes_.ready(at); }, kPatience))
+    if (!nodes_.RunUntil([this, at] { return nodes_.ready(at); }, kRecoveryTimeout))
       return NameOf(at) + " does not join: " + Describe();
   }
   return "";
 }
 
-void Recovery::Fail() {
-  const int victim = Any();
+void Recovery::InjectFault() {
+  const int victim = AnyNode();
   switch (Below(8)) {
     case 0:
     case 1:
@@ -121,7 +121,7 @@ void Recovery::PassTime(Duration time) {
 }
 
 void Recovery::ChangeRole() {
-  const int through = Any();
+  const int through = AnyNode();
   const auto listed =
       nodes_.Ask<pb::ListNodesResponse>(through, "ListNodes", pb::ListNodesRequest());
   if (!listed.ok()) return;
@@ -152,10 +152,10 @@ void Recovery::SetRole(int through, const pb::Node& node, pb::NodeRole role) {
 }
 
 void Recovery::Write() {
-  const int at = Any();
+  const int at = AnyNode();
   if (!nodes_.ready(at)) return;
   pb::CreateConfigRequest request;
-  const std::string name = "c" + std::to_string(++names_);
+  const std::string name = "c" + std::to_string(++config_count_);
   request.mutable_spec()->mutable_annotations()->set_name(name);
   request.mutable_spec()->set_data("x");
   if (nodes_.Ask<pb::CreateConfigResponse>(at, "CreateConfig", request).ok()) {
@@ -185,22 +185,23 @@ void Recovery::EndFaults() {
 std::string Recovery::Settle() {
   EndFaults();
   std::string missing = "nothing was asked";
-  const SteadyTime end = nodes_.simulation().Now() + kPatience;
+  const SteadyTime end = nodes_.simulation().Now() + kRecoveryTimeout;
   while (!missing.empty() && nodes_.simulation().Now() < end) {
     nodes_.RunUntil([] { return false; }, seconds(10));
     PromoteAll();
     missing.clear();
-    for (int at = 0; at < nodes_.size() && missing.empty(); ++at) missing = Missing(at);
+    for (int at = 0; at < nodes_.size() && missing.empty(); ++at) missing = FindProblem(at);
   }
   for (int at = 0; at < nodes_.size(); ++at)
-    counters_.ended_by_themselves += nodes_.last_words(at).empty() ? 0 : 1;
+    counters_.ended_by_themselves += nodes_.exit_error(at).empty() ? 0 : 1;
   return missing.empty() ? "" : missing + "; " + Describe();
 }
 
 // Returns what is wrong with a node, as a client sees it.
-std::string Recovery::Missing(int at) {
+std::string Recovery::FindProblem(int at) {
   pb::CreateConfigRequest request;
-  request.mutable_spec()->mutable_annotations()->set_name("after" + std::to_string(++names_));
+  request.mutable_spec()->mutable_annotations()->set_name("after" +
+                                                          std::to_string(++config_count_));
   request.mutable_spec()->set_data("x");
   const auto created = nodes_.Ask<pb::CreateConfigResponse>(at, "CreateConfig", request);
   if (!created.ok()) return NameOf(at) + " takes no write: " + created.status().ToString();
@@ -232,7 +233,7 @@ std::string Recovery::Describe() {
     text += (at == 0 ? "" : "; ") + NameOf(at) +
             (nodes_.ready(at) ? " is ready" : " is not ready") + ", start " +
             std::to_string(nodes_.starts(at));
-    if (!nodes_.last_words(at).empty()) text += ", ended with: " + nodes_.last_words(at);
+    if (!nodes_.exit_error(at).empty()) text += ", ended with: " + nodes_.exit_error(at);
   }
   return text;
 }

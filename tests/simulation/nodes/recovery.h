@@ -47,25 +47,25 @@ class Recovery {
   const Counters& counters() const { return counters_; }
 
  private:
-  std::string Form();
-  void Fail();
+  std::string FormCluster();
+  void InjectFault();
   void Write();
   void PowerOnAll();
   void EndFaults();
   std::string Settle();
-  std::string Missing(int at);
+  std::string FindProblem(int at);
   std::string Describe();
   void PassTime(Duration time);
   void ChangeRole();
   void PromoteAll();
   void SetRole(int through, const pb::Node& node, pb::NodeRole role);
   std::uint64_t Below(std::uint64_t limit) { return nodes_.simulation().random().Below(limit); }
-  int Any() { return static_cast<int>(Below(static_cast<std::uint64_t>(nodes_.size()))); }
+  int AnyNode() { return static_cast<int>(Below(static_cast<std::uint64_t>(nodes_.size()))); }
 
   const std::uint64_t seed_;
   Counters counters_;
   std::set<std::string> acknowledged_;
-  std::uint64_t names_ = 0;
+  std::uint64_t config_count_ = 0;
   std::array<Duration, 3> clock_errors_{};
   Nodes nodes_;
 };

@@ -123,7 +123,7 @@ INSTANTIATE_TEST_SUITE_P(Seeds, RolesSimulationTest, testing::Values(1, 2, 3));
 
 // As in SwarmKit, a demotion must not break the quorum. A manager that is down can be demoted, and
 // learns of that when it returns.
-TEST_P(RolesSimulationTest, NobodyIsDemotedAtTheExpenseOfTheMajority) {
+TEST_P(RolesSimulationTest, ADemotionThatWouldBreakTheQuorumIsRefused) {
   nodes_.PowerOff(kM3);
   ASSERT_TRUE(Becomes(kM3, pb::RaftMemberStatus::UNREACHABLE));
   EXPECT_THAT(
@@ -182,7 +182,7 @@ TEST_P(RolesSimulationTest, TheLastTwoLogsOfADemotedManagerStayAndFollowAutolock
 
 // As in SwarmKit, when the quorum is lost for good, one manager can continue with the existing
 // data, and other managers can join it.
-TEST_P(RolesSimulationTest, OneManagerGoesOnByForceWithWhatThereWas) {
+TEST_P(RolesSimulationTest, ForceNewClusterKeepsTheDataAndOtherManagersRejoin) {
   ASSERT_EQ(Write(kM1, "kept"), Status::Ok());
   for (const int at : {kM2, kM3, kM1}) nodes_.PowerOff(at);
   nodes_.Configure(kM1, [](config::NodeConfig& config) { config.node.force_new_cluster = true; });

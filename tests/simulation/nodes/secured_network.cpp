@@ -90,10 +90,10 @@ class VirtualListeners final : public node::Listeners {
 
 std::string ControlAddress(std::string_view socket) { return std::string(socket) + ":0"; }
 
-std::unique_ptr<Network> SecuredNetwork::Attach(Machine& machine, Present credentials) {
+std::unique_ptr<Network> SecuredNetwork::Attach(Machine& machine, CredentialsFn credentials) {
   return network_.Attach(machine, [this, &machine, present = std::move(credentials)](
                                       std::string_view address, const DialOptions& options) {
-    return Shake(machine, present, address, options);
+    return Handshake(machine, present, address, options);
   });
 }
 
@@ -101,9 +101,10 @@ std::unique_ptr<node::Listeners> SecuredNetwork::MakeListeners(Machine& machine)
   return std::make_unique<VirtualListeners>(*this, machine);
 }
 
-Result<std::optional<Identity>> SecuredNetwork::Shake(Machine& client, const Present& present,
-                                                      std::string_view address,
-                                                      const DialOptions& options) {
+Result<std::optional<Identity>> SecuredNetwork::Handshake(Machine& client,
+                                                          const CredentialsFn& present,
+                                                          std::string_view address,
+                                                          const DialOptions& options) {
   const auto found = servers_.find(address);
   if (found == servers_.end()) return Refuse("nobody listens");
   const Server& server = found->second;

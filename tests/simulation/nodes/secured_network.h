@@ -21,8 +21,8 @@ class SecuredNetwork {
   // Attach returns the network of one process. `credentials` is called for each connection whose
   // DialOptions have a server name but no credentials. It returns the process's current
   // certificate.
-  using Present = std::function<std::shared_ptr<const Credentials>()>;
-  std::unique_ptr<Network> Attach(Machine& machine, Present credentials);
+  using CredentialsFn = std::function<std::shared_ptr<const Credentials>()>;
+  std::unique_ptr<Network> Attach(Machine& machine, CredentialsFn credentials);
   // Serves the configured remote address, and the control socket under "<its path>:0".
   std::unique_ptr<node::Listeners> MakeListeners(Machine& machine);
 
@@ -36,8 +36,8 @@ class SecuredNetwork {
     Machine* machine = nullptr;
     std::shared_ptr<const Credentials> credentials;  // null on a control socket
   };
-  Result<std::optional<Identity>> Shake(Machine& client, const Present& present,
-                                        std::string_view address, const DialOptions& options);
+  Result<std::optional<Identity>> Handshake(Machine& client, const CredentialsFn& present,
+                                            std::string_view address, const DialOptions& options);
 
   std::map<std::string, Server, std::less<>> servers_;
   std::set<std::string> taken_;

@@ -79,8 +79,8 @@ class DatabaseRun {
                                  {"killed leaders", &DatabaseRun::KillLeader},
                                  {"killed clients", &DatabaseRun::KillClient},
                                  {"full disks", &DatabaseRun::FillDisk}};
-    const int before = home_ = Home();
-    target_ = (home_ + 1 + Below(kMachines - 1)) % kMachines;
+    const int before = database_machine_ = DatabaseMachine();
+    target_ = (database_machine_ + 1 + Below(kMachines - 1)) % kMachines;
     const Event change = kChanges[Below(std::size(kChanges))];
     const Event fault = kFaults[Below(std::size(kFaults))];
     SCOPED_TRACE(std::string(change.first) + " with " + fault.first);
@@ -92,11 +92,11 @@ class DatabaseRun {
     ASSERT_NO_FATAL_FAILURE(Heal());
     ++counts_[change.first];
     ++counts_[fault.first];
-    if (moves) ++counts_[Home() == before ? "moves that failed" : "moves that arrived"];
+    if (moves) ++counts_[DatabaseMachine() == before ? "moves that failed" : "moves that arrived"];
     Check();
   }
 
-  void Drain() { SetAvailability(Home(), pb::NodeSpec::DRAIN); }
+  void Drain() { SetAvailability(DatabaseMachine(), pb::NodeSpec::DRAIN); }
   void Pass(Duration time) {
     nodes_.simulation().RunFor(time % seconds(1));
     for (auto left = time / seconds(1); left > 0; --left) {
@@ -146,7 +146,7 @@ class DatabaseRun {
     return out;
   }
   // Returns the machine on which the database's container runs, or -1.
-  int Home() {
+  int DatabaseMachine() {
     for (int at = 0; at < kMachines; ++at) {
       for (const auto& [id, container] : rows_.hosts[NameOf(at)].running) {
         if (container.writes) return at;
@@ -205,7 +205,7 @@ class DatabaseRun {
   void Move() {
     api::MoveLocalVolumeRequest request;
     request.set_name("data");
-    request.set_node_id(NameOf(home_));
+    request.set_node_id(NameOf(database_machine_));
     request.set_target_node_id(NodeAt(target_).id());
     client_ = *nodes_.Dial(Below(kManagers));
     move_ = client_->Open("/swarmd.v1.LocalVolumes/MoveLocalVolume", {});
@@ -219,12 +219,12 @@ class DatabaseRun {
     });
   }
 
-  int Victim() { return Below(3) == 0 ? target_ : home_; }
+  int Victim() { return Below(3) == 0 ? target_ : database_machine_; }
   void PowerOff(int at) {
     nodes_.PowerOff(at);
     rows_.hosts[NameOf(at)].running.clear();
   }
-  void Crash() { rows_.hosts[NameOf(home_)].running.clear(); }
+  void Crash() { rows_.hosts[NameOf(database_machine_)].running.clear(); }
   void CutPower() { PowerOff(Victim()); }
   void Restart() { nodes_.Terminate(Victim()); }
   void Partition() {
@@ -281,7 +281,7 @@ class DatabaseRun {
     const auto copies = StoredCopies();
     ASSERT_TRUE(copies.ok()) << copies.status();
     std::map<std::string, std::set<int>> kept;
-    int counting = 0;
+    int active_copies = 0;
     for (const api::LocalVolume& copy : *copies) {
       const std::string& name = copy.volume().name();
       if (copy.state() == api::LocalVolume::SET_ASIDE) {
@@ -292,7 +292,7 @@ class DatabaseRun {
         (void)Ask<api::LocalVolume>("/swarmd.v1.LocalVolumes/RemoveLocalVolume", request);
         continue;
       }
-      ++counting;
+      ++active_copies;
       auto volumes = rows_.hosts[copy.hostname()].volumes;
       kept[name].merge(volumes[name]);
     }
@@ -300,8 +300,8 @@ class DatabaseRun {
     if (keeps_data_) {
       ASSERT_EQ(rows_.starts_without_rows, 0) << state_;
       ASSERT_EQ(rows_.diverging_writers, 0);
-      ASSERT_EQ(counting, 2) << state_;
-    } else if (rows_.hosts[NameOf(Home())].volumes["data"] != rows_.committed) {
+      ASSERT_EQ(active_copies, 2) << state_;
+    } else if (rows_.hosts[NameOf(DatabaseMachine())].volumes["data"] != rows_.committed) {
       ++counts_["failovers without the data"];
       const auto said = Ask<api::ListVolumeNoticesResponse>(
           "/swarmd.v1.LocalVolumes/ListVolumeNotices", api::ListVolumeNoticesRequest());
@@ -315,7 +315,7 @@ class DatabaseRun {
   const bool keeps_data_;
   bool disposable_ = false;
   EventCounts& counts_;
-  int home_ = 0;
+  int database_machine_ = 0;
   int target_ = 0;
   std::shared_ptr<Channel> client_;
   std::shared_ptr<ClientStream> move_;
@@ -346,7 +346,7 @@ TEST(VolumesSimulationTest, NoSecondWriterAndNoSilentEmptyVolume) {
   EXPECT_TRUE(runs < kEnoughRuns || counts.size() == 16) << "an event never happened";
 }
 
-TEST(VolumesSimulationTest, NoticesADatabaseThatIsNotTied) {
+TEST(VolumesSimulationTest, DetectsDataLossIfVolumesAreLabelledDisposable) {
   EventCounts counts;
   DatabaseRun run(1, true, counts);
   ASSERT_NO_FATAL_FAILURE(run.Begin(true));

@@ -27,10 +27,10 @@ constexpr Order kStartFirst = pb::UpdateConfig::START_FIRST;
 
 // The service "web" on nodes that take one step every 100 ms. The image "typo" cannot be pulled,
 // and the image "sick" fails before it is healthy.
-class Site {
+class HandoverCluster {
  public:
   // The leader changes before the first report if `change` is 1, after it if 2, and so on.
-  Site(int defaults, int change) : change_(change) {
+  HandoverCluster(int defaults, int change) : leader_change_at_(change) {
     world.AddCluster([defaults](pb::Cluster& c) { constraint::SetFoundingDefaults(defaults, &c); });
     AddNode("n1");
     StartComponents(world);
@@ -117,16 +117,16 @@ class Site {
     const TaskPtr task = world.GetTask(id);
     if (!task || NextState(*task) == task->status.state) return;
     if (task->status.state == pb::ASSIGNED) ++attempts[task->spec->container().image()];
-    const bool changes = watching_ && ++reports_ == (change_ + 1) / 2;
-    if (changes && change_ % 2 == 1) world.Stop();
+    const bool changes = watching_ && ++reports_ == (leader_change_at_ + 1) / 2;
+    if (changes && leader_change_at_ % 2 == 1) world.Stop();
     world.SetState(id, NextState(*task));
     if (changes) {
       world.Stop();
       StartComponents(world);
     }
-    if (watching_) Look();
+    if (watching_) RecordAvailability();
   }
-  void Look() {
+  void RecordAvailability() {
     int started = 0;
     bool prepared = false;
     for (const TaskPtr& task : world.Tasks("web")) {
@@ -139,18 +139,18 @@ class Site {
     unprepared |= !prepared;
   }
 
-  const int change_;
+  const int leader_change_at_;
   int reports_ = 0;
   bool watching_ = false;
 };
 
 // Runs the scenario without a change of leader, and then with one at each possible point.
-void Tell(int defaults, const std::function<void(Site&)>& story) {
+void RunWithLeaderChanges(int defaults, const std::function<void(HandoverCluster&)>& scenario) {
   constexpr int kMostChanges = 14;
   for (int change = 0; change <= kMostChanges && !testing::Test::HasFailure(); ++change) {
     SCOPED_TRACE("defaults " + std::to_string(defaults) + ", change " + std::to_string(change));
-    Site site(defaults, change);
-    story(site);
+    HandoverCluster site(defaults, change);
+    scenario(site);
   }
 }
 
@@ -168,7 +168,7 @@ void UseSingleWriterVolume(pb::ServiceSpec& spec) {
   mount.set_target("/data");
 }
 
-void AddSingleWriterVolume(Site& site) {
+void AddSingleWriterVolume(HandoverCluster& site) {
   site.world.Write([](Transaction& tx) {
     auto volume = std::make_shared<pb::Volume>();
     volume->set_id("data");
@@ -183,7 +183,7 @@ void AddSingleWriterVolume(Site& site) {
 }
 
 // Settings that keep two tasks of the service from running on one node, by name.
-const std::map<std::string, SpecEdit> kShares = {
+const std::map<std::string, SpecEdit> kExclusiveResources = {
     {"HostPort", UseHostPort},
     {"GlobalHostPort",
      [](pb::ServiceSpec& spec) {
@@ -211,7 +211,7 @@ TEST(HandoverTest, AWrongTagStopsNothingWhateverTheFailureAction) {
   for (const auto action : {Config::PAUSE, Config::ROLLBACK, Config::CONTINUE}) {
     for (const bool global : {false, true}) {
       SCOPED_TRACE(Config::FailureAction_Name(action) + (global ? " global" : ""));
-      Tell(2, [&](Site& site) {
+      RunWithLeaderChanges(2, [&](HandoverCluster& site) {
         site.Deploy(kStopFirst, [&](pb::ServiceSpec& spec) {
           spec.mutable_update()->set_failure_action(action);
           if (global) spec.mutable_global();
@@ -252,7 +252,7 @@ TEST(HandoverTest, AnUpdateThatContinuesTriesABadVersionAsTheRestartPolicySays) 
     for (const std::string image : {"typo", "sick"}) {
       for (const bool global : {false, true}) {
         SCOPED_TRACE(image + (global ? " global " : " ") + std::to_string(one.most));
-        Site site(3, 0);
+        HandoverCluster site(3, 0);
         site.Deploy(kStartFirst, [&](pb::ServiceSpec& spec) {
           spec.mutable_update()->set_failure_action(pb::UpdateConfig::CONTINUE);
           auto& restart = *spec.mutable_task()->mutable_restart();
@@ -280,11 +280,11 @@ TEST(HandoverTest, AnUpdateThatContinuesTriesABadVersionAsTheRestartPolicySays) 
   }
 }
 
-TEST(HandoverTest, ASuccessorGetsReadyInItsPredecessorsShareAndStartsAfterItsEnd) {
-  for (const auto& share : kShares) {
+TEST(HandoverTest, ASuccessorThatNeedsTheSameResourcePreparesEarlyAndStartsLast) {
+  for (const auto& share : kExclusiveResources) {
     for (const Order order : {kStopFirst, kStartFirst}) {
       SCOPED_TRACE(share.first + " " + pb::UpdateConfig::UpdateOrder_Name(order));
-      Tell(order == kStartFirst ? 3 : 2, [&](Site& site) {
+      RunWithLeaderChanges(order == kStartFirst ? 3 : 2, [&](HandoverCluster& site) {
         AddSingleWriterVolume(site);
         site.Deploy(order, share.second);
         site.SetImage("typo");
@@ -303,7 +303,7 @@ TEST(HandoverTest, ASuccessorGetsReadyInItsPredecessorsShareAndStartsAfterItsEnd
 }
 
 TEST(HandoverTest, StartFirstPrefersAnotherNodeToAGap) {
-  Tell(3, [](Site& site) {
+  RunWithLeaderChanges(3, [](HandoverCluster& site) {
     site.Deploy(kStartFirst, UseHostPort);
     site.AddNode("n2");
     site.SetImage("new");
@@ -315,7 +315,7 @@ TEST(HandoverTest, StartFirstPrefersAnotherNodeToAGap) {
 
 TEST(HandoverTest, AVersionThatFitsNowhereStopsATaskOnlyWithEarlierDefaults) {
   for (const int defaults : {2, 3}) {
-    Tell(defaults, [&](Site& site) {
+    RunWithLeaderChanges(defaults, [&](HandoverCluster& site) {
       site.Deploy(kStopFirst);
       site.world.UpdateService("web", [](pb::ServiceSpec& spec) {
         spec.mutable_task()->mutable_placement()->add_constraints("node.hostname==n2");
@@ -334,7 +334,7 @@ TEST(HandoverTest, AVersionThatFitsNowhereStopsATaskOnlyWithEarlierDefaults) {
 }
 
 TEST(HandoverTest, OnAFullNetworkTheOldTaskGivesUpItsAddress) {
-  Tell(3, [](Site& site) {
+  RunWithLeaderChanges(3, [](HandoverCluster& site) {
     site.world.Write([](Transaction& tx) {
       auto network = std::make_shared<pb::Network>();
       network->set_id("tiny");
@@ -355,7 +355,7 @@ TEST(HandoverTest, OnAFullNetworkTheOldTaskGivesUpItsAddress) {
 
 TEST(HandoverTest, AnUpdateKeepsTheTasksSpread) {
   for (const int parallelism : {0, 1, 2}) {
-    Site site(3, 0);
+    HandoverCluster site(3, 0);
     for (const char* id : {"n2", "n3", "n4"}) site.AddNode(id);
     site.Deploy(kStopFirst, [&](pb::ServiceSpec& spec) {
       spec.mutable_replicated()->set_replicas(8);
@@ -374,7 +374,7 @@ TEST(HandoverTest, AnUpdateKeepsTheTasksSpread) {
 
 TEST(HandoverTest, ADrainFollowsTheUpdateOrder) {
   for (const Order order : {kStopFirst, kStartFirst}) {
-    Tell(2, [&](Site& site) {
+    RunWithLeaderChanges(2, [&](HandoverCluster& site) {
       site.Deploy(order, UseHostPort);
       site.AddNode("n2");
       site.Set("n1", pb::NodeSpec::DRAIN);
@@ -390,7 +390,7 @@ TEST(HandoverTest, ADrainFollowsTheUpdateOrder) {
 }
 
 TEST(HandoverTest, ADrainFirstStopsTheWriterOfAVolumeThatHasToMove) {
-  Tell(3, [](Site& site) {
+  RunWithLeaderChanges(3, [](HandoverCluster& site) {
     AddSingleWriterVolume(site);
     site.Deploy(kStartFirst, UseSingleWriterVolume);
     site.Set("n1", pb::NodeSpec::DRAIN);
@@ -407,7 +407,7 @@ enum class Obstacle { kNoNode, kNoImage, kNoImageAndOneAttempt };
 
 class BlockedDrainTest : public testing::TestWithParam<std::tuple<Order, Obstacle>> {
  protected:
-  static void Drain(Site& site) {
+  static void Drain(HandoverCluster& site) {
     const Obstacle obstacle = std::get<1>(GetParam());
     site.Deploy(std::get<0>(GetParam()), [obstacle](pb::ServiceSpec& spec) {
       auto& restart = *spec.mutable_task()->mutable_restart();
@@ -428,7 +428,7 @@ INSTANTIATE_TEST_SUITE_P(, BlockedDrainTest,
                                                           Obstacle::kNoImageAndOneAttempt)));
 
 TEST_P(BlockedDrainTest, GoesOnWhenASuccessorCanStart) {
-  Tell(3, [](Site& site) {
+  RunWithLeaderChanges(3, [](HandoverCluster& site) {
     Drain(site);
     EXPECT_EQ(site.Serving(), site.first);
     site.offline.clear();
@@ -440,7 +440,7 @@ TEST_P(BlockedDrainTest, GoesOnWhenASuccessorCanStart) {
 }
 
 TEST_P(BlockedDrainTest, LeavesTheTaskAloneWhenTheNodeIsActiveAgain) {
-  Tell(3, [](Site& site) {
+  RunWithLeaderChanges(3, [](HandoverCluster& site) {
     Drain(site);
     site.Set("n1", pb::NodeSpec::ACTIVE);
     site.Pass();
@@ -450,7 +450,7 @@ TEST_P(BlockedDrainTest, LeavesTheTaskAloneWhenTheNodeIsActiveAgain) {
 }
 
 TEST_P(BlockedDrainTest, EndsByForce) {
-  Tell(3, [](Site& site) {
+  RunWithLeaderChanges(3, [](HandoverCluster& site) {
     Drain(site);
     site.world.EditNode("n1", [](pb::Node& node) {
       (*node.mutable_spec()->mutable_annotations()->mutable_labels())[constraint::kDrainLabel] =
@@ -465,7 +465,7 @@ TEST_P(BlockedDrainTest, EndsByForce) {
 }
 
 TEST_P(BlockedDrainTest, EndsByItselfWithEarlierDefaults) {
-  Tell(2, [](Site& site) {
+  RunWithLeaderChanges(2, [](HandoverCluster& site) {
     Drain(site);
     EXPECT_EQ(site.Serving(), "");
     EXPECT_LE(site.world.Wanted("web").size(), 1u);

@@ -17,15 +17,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint64_t kFails = 4;  // the slot of the job that fails
+constexpr std::uint64_t kFailingSlot = 4;  // the slot of the job that fails
 
-class Story {
+class ServicesScenario {
  public:
-  // The leader dies after `dies` callbacks. With `rest_commits`, its pending proposals still
-  // commit.
-  explicit Story(std::optional<std::uint64_t> dies = {}, bool rest_commits = false)
-      : dies_(dies),
-        rest_commits_(rest_commits),
+  // The leader dies after `death_step` callbacks. With `commits_pending`, its pending proposals
+  // still commit.
+  explicit ServicesScenario(std::optional<std::uint64_t> death_step = {},
+                            bool commits_pending = false)
+      : death_step_(death_step),
+        commits_pending_(commits_pending),
         loop_(world_.runtime().NewLoop("story", LoopKind::kShared)),
         subscription_(world_.store().Watch({{Table::kTask}}, *loop_, [this](const CommitPtr& c) {
           for (const Event& event : c->events) Count(event);
@@ -34,11 +35,11 @@ class Story {
     world_.AddCluster();
     for (const char* id : {"n0", "n1", "n2"}) world_.AddNode(id);
     world_.RunAssignedTasks(
-        [](const Task& task) { return task.service_id == "import" && task.slot == kFails; });
+        [](const Task& task) { return task.service_id == "import" && task.slot == kFailingSlot; });
     StartComponents(world_);
   }
 
-  void Tell() {
+  void Play() {
     world_.AddService("web", 3, [](pb::Service& service) {
       service.mutable_spec()->mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
       service.mutable_spec()->mutable_update()->mutable_monitor()->set_seconds(1);
@@ -75,7 +76,7 @@ class Story {
       std::map<std::string, int> ends;
       for (const TaskPtr& task : world_.Tasks(id)) {
         const pb::TaskState state = task->status.state;
-        if (state == pb::RUNNING || state == pb::COMPLETE) ++ends[PlaceOf(*task)];
+        if (state == pb::RUNNING || state == pb::COMPLETE) ++ends[TaskKey(*task)];
       }
       for (const auto& [place, count] : ends) out += " " + place + "*" + std::to_string(count);
       out += "\n";
@@ -90,7 +91,7 @@ class Story {
 
  private:
   // Returns a key made of the task's service, slot or node, image, and job iteration.
-  static std::string PlaceOf(const Task& task) {
+  static std::string TaskKey(const Task& task) {
     const bool job = task.extras && task.extras->has_job_iteration;
     const bool numbered = task.service_id == "web" || task.service_id == "import";
     return task.service_id + "." + (numbered ? std::to_string(task.slot) : task.node_id) + "/" +
@@ -101,14 +102,14 @@ class Story {
     if (event.change != Change::kUpdate || !event.old_task) return;
     const pb::TaskState now = event.task->status.state;
     const bool starts = now == pb::RUNNING || now == pb::FAILED;
-    if (starts && event.old_task->status.state < pb::RUNNING) ++started_[PlaceOf(*event.task)];
+    if (starts && event.old_task->status.state < pb::RUNNING) ++started_[TaskKey(*event.task)];
   }
   void RunFor(Duration time) {
     const Clock& clock = world_.runtime().clock();
     const SteadyTime end = clock.SteadyNow() + time;
     const auto dies_now = [this] {
       ++steps_;
-      return !died_ && dies_ && steps_ >= *dies_;
+      return !died_ && death_step_ && steps_ >= *death_step_;
     };
     if (world_.sim().RunUntil(dies_now, time)) ChangeLeader();
     const Duration left = end - clock.SteadyNow();
@@ -117,15 +118,15 @@ class Story {
   void ChangeLeader() {
     died_ = true;
     world_.Stop();
-    world_.store().consensus().Follow(rest_commits_);
+    world_.store().consensus().Follow(commits_pending_);
     world_.sim().Settle();
     world_.store().consensus().Lead();
     world_.sim().Settle();
     StartComponents(world_);
   }
 
-  const std::optional<std::uint64_t> dies_;
-  const bool rest_commits_;
+  const std::optional<std::uint64_t> death_step_;
+  const bool commits_pending_;
   fakes::World world_;
   std::uint64_t steps_ = 0;
   bool died_ = false;
@@ -134,20 +135,20 @@ class Story {
   std::unique_ptr<Subscription> subscription_;
 };
 
-TEST(LeaderStepsSimulationTest, WhereverALeaderDiesTheStoryEndsTheSame) {
-  Story told;
-  told.Tell();
-  const std::string outcome = told.Outcome();
-  std::printf("%s%llu steps\n", outcome.c_str(), static_cast<unsigned long long>(told.steps()));
+TEST(LeaderStepsSimulationTest, TheOutcomeIsTheSameWheneverTheLeaderDies) {
+  ServicesScenario baseline;
+  baseline.Play();
+  const std::string outcome = baseline.Outcome();
+  std::printf("%s%llu steps\n", outcome.c_str(), static_cast<unsigned long long>(baseline.steps()));
   EXPECT_NE(outcome.find("import.4/new/1 started 3\n"), std::string::npos);
 
   const Seeds seeds(60, 3000);
   int deaths = 0;
   for (std::uint64_t seed = seeds.first; seed < seeds.first + seeds.count; ++seed) {
     // Spread the steps over the scenario, and never use the same step twice.
-    const std::uint64_t step = 1 + seed * 7919 % told.steps();
-    Story again(step, seed % 2 == 0);
-    again.Tell();
+    const std::uint64_t step = 1 + seed * 7919 % baseline.steps();
+    ServicesScenario again(step, seed % 2 == 0);
+    again.Play();
     EXPECT_EQ(again.Outcome(), outcome) << "the leader died at step " << step << ", seed " << seed;
     deaths += again.died() ? 1 : 0;
     if (HasFailure()) break;

@@ -20,22 +20,22 @@ using namespace std::chrono_literals;
 constexpr std::uint64_t kNodes = 100;
 constexpr std::uint64_t kServices = 30;
 constexpr std::uint64_t kTasks = 30'000;
-constexpr std::int64_t kMostUnderWay = 3'100;
+constexpr std::int64_t kMaxInFlight = 3'100;
 // A small service may wait for the tasks that are already in flight. Each of those needs about six
 // changes to start, if it replaces another task.
-constexpr std::uint64_t kMostChangesOfOthers = 6 * kMostUnderWay;
+constexpr std::uint64_t kMaxChangesWhileWaiting = 6 * kMaxInFlight;
 
 class LoadTest : public testing::Test {
  protected:
   ~LoadTest() override { loop_->Stop(); }
 
-  static bool IsUnderWay(const TaskPtr& task) { return task && task->status.state < pb::ASSIGNED; }
+  static bool IsInFlight(const TaskPtr& task) { return task && task->status.state < pb::ASSIGNED; }
   void OnCommit(const Commit& commit) {
     for (const Event& event : commit.events) {
       if (!event.task || event.change == Change::kRemove) continue;
       ++changes_;
-      under_way_ += (IsUnderWay(event.task) ? 1 : 0) - (IsUnderWay(event.old_task) ? 1 : 0);
-      most_under_way_ = std::max(most_under_way_, under_way_);
+      in_flight_ += (IsInFlight(event.task) ? 1 : 0) - (IsInFlight(event.old_task) ? 1 : 0);
+      peak_in_flight_ = std::max(peak_in_flight_, in_flight_);
       if (event.task->status.state == pb::RUNNING) ++running_[event.task->service_id];
     }
   }
@@ -55,13 +55,13 @@ class LoadTest : public testing::Test {
       const std::uint64_t before = changes_;
       cluster_.AddService(id, kReplicas);
       ASSERT_TRUE(Until([&] { return running_[id] == kReplicas; }));
-      EXPECT_LT(changes_ - before, kMostChangesOfOthers) << id;
+      EXPECT_LT(changes_ - before, kMaxChangesWhileWaiting) << id;
     }
     EXPECT_LT(cluster_.started(), all - tasks / 4)
         << "the large services were nearly done, so the test shows nothing";
     Finish(all - cluster_.started());
     EXPECT_EQ(cluster_.started(), all);
-    EXPECT_LE(most_under_way_, kMostUnderWay);
+    EXPECT_LE(peak_in_flight_, kMaxInFlight);
   }
   std::map<std::string, std::uint64_t> RunningByNode() {
     std::map<std::string, std::uint64_t> out;
@@ -74,8 +74,8 @@ class LoadTest : public testing::Test {
 
   bench::Cluster cluster_{kNodes, kServices, "spread"};
   std::uint64_t changes_ = 0;
-  std::int64_t under_way_ = 0;
-  std::int64_t most_under_way_ = 0;
+  std::int64_t in_flight_ = 0;
+  std::int64_t peak_in_flight_ = 0;
   std::map<std::string, std::uint64_t> running_;  // by service
   std::unique_ptr<Loop> loop_ =
       cluster_.simulation().AddMachine("observer").runtime().NewLoop("observer", LoopKind::kShared);
@@ -97,15 +97,15 @@ TEST_F(LoadTest, SmallServicesPassTasksOfLostNodes) {
   ExpectSmallServicesToPass(cluster_.LoseNodes(kNodes / 2));
 }
 
-TEST_F(LoadTest, TasksThatGetNowhereOnlySlowLargeServicesDown) {
+TEST_F(LoadTest, UnassignedTasksDelayOnlyLargeServices) {
   cluster_.StopAllButOrchestrator();
   cluster_.Create(kTasks);
   cluster_.simulation().RunFor(1s);
-  const std::int64_t before = under_way_;
-  EXPECT_LE(before, kMostUnderWay);
+  const std::int64_t before = in_flight_;
+  EXPECT_LE(before, kMaxInFlight);
   cluster_.AddService("small", 3);
   cluster_.simulation().Settle();
-  EXPECT_EQ(under_way_, before + 3);
+  EXPECT_EQ(in_flight_, before + 3);
   cluster_.simulation().RunFor(1min);
   EXPECT_EQ(cluster_.store().Read()->Count(Table::kTask), kTasks + 3);
 }

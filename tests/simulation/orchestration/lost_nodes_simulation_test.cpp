@@ -41,7 +41,7 @@ class NodeLossTest : public testing::TestWithParam<bool> {
     });
     Pass();
   }
-  void LoseWithMost(const std::string& id) {
+  void MarkDownInMassLoss(const std::string& id) {
     SetStatus(id, pb::NodeStatus::DOWN, constraint::kMassLossSuffix);
   }
   void AddOnSubnet(const std::string& subnet) {
@@ -70,7 +70,7 @@ class NodeLossTest : public testing::TestWithParam<bool> {
     }
     return all.size();
   }
-  void EndWithNode() {
+  void EndTaskByNodeShutdown() {
     world_.EditTask(world_.Wanted("web").at(0)->id, [](Task& task) {
       task.status.state = pb::SHUTDOWN;
       task.status.message = constraint::kNodeShutDownMessage;
@@ -102,7 +102,7 @@ TEST_P(NodeLossTest, ADeadNodeKeepsAddressesThatNobodyNeeds) {
 
 TEST_P(NodeLossTest, KeptTasksFailOverOnAFullNetwork) {
   AddOnSubnet("10.9.0.0/28");
-  LoseWithMost("b");
+  MarkDownInMassLoss("b");
   EXPECT_EQ(RunningOn("a"), 8);
   EXPECT_EQ(world_.Wanted("web").size(), 8U);
 }
@@ -110,8 +110,8 @@ TEST_P(NodeLossTest, KeptTasksFailOverOnAFullNetwork) {
 TEST_P(NodeLossTest, KeptTasksOnAFullNetworkWaitForANewNode) {
   AddOnSubnet("10.9.0.0/28");
   SetStatus("a", pb::NodeStatus::UNKNOWN);
-  LoseWithMost("b");
-  LoseWithMost("a");
+  MarkDownInMassLoss("b");
+  MarkDownInMassLoss("a");
   EXPECT_EQ(world_.Wanted("web").size(), 16U);
   world_.AddNode("c");
   Pass();
@@ -123,7 +123,7 @@ TEST_P(NodeLossTest, AKeptTaskFailsOverOnceItsServiceAllowsAnotherNode) {
     service.mutable_spec()->mutable_task()->mutable_placement()->add_constraints("node.id==b");
   });
   Pass();
-  LoseWithMost("b");
+  MarkDownInMassLoss("b");
   EXPECT_EQ(world_.Wanted("web").size(), 2U);
   world_.UpdateService("web", [](auto& spec) { spec.mutable_task()->clear_placement(); });
   Pass();
@@ -132,8 +132,8 @@ TEST_P(NodeLossTest, AKeptTaskFailsOverOnceItsServiceAllowsAnotherNode) {
 }
 
 TEST_P(NodeLossTest, TheTaskOfAJobIsKeptUntilThereIsRoom) {
-  LoseWithMost("a");
-  LoseWithMost("b");
+  MarkDownInMassLoss("a");
+  MarkDownInMassLoss("b");
   world_.AddService("web", 1, [](pb::Service& service) {
     service.mutable_spec()->mutable_replicated_job()->set_max_concurrent(1);
     service.mutable_spec()->mutable_replicated_job()->set_total_completions(1);
@@ -159,11 +159,11 @@ TEST_P(NodeLossTest, AShutdownIsNoRestartAttempt) {
     restart.set_max_attempts(1);
   });
   Pass();
-  EndWithNode();
+  EndTaskByNodeShutdown();
   Pass();
   world_.SetState(world_.Running("web").at(0)->id, pb::FAILED);
   Pass();
-  EndWithNode();
+  EndTaskByNodeShutdown();
   EXPECT_EQ(world_.Running("web").size(), 1U);
 }
 
@@ -172,7 +172,7 @@ TEST_P(NodeLossTest, AShutdownDoesNotPauseAnUpdate) {
   Pass();
   world_.UpdateService("web", [](auto& spec) { spec.mutable_task()->set_force_update(1); });
   Pass(1s);
-  EndWithNode();
+  EndTaskByNodeShutdown();
   Pass();
   EXPECT_EQ(world_.Service("web")->update_status().state(), pb::UpdateStatus::COMPLETED);
 }

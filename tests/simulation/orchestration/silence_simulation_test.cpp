@@ -55,13 +55,13 @@ class SilenceWorld : public fakes::World {
     sim().Settle();
     StartComponents(*this);
   }
-  void Silence(const std::string& id, std::string_view why = constraint::kSilenceSuffix) {
+  void MakeUnreachable(const std::string& id, std::string_view why = constraint::kSilenceSuffix) {
     EditNode(id, [why](pb::Node& node) {
       node.mutable_status()->set_state(pb::NodeStatus::DOWN);
       node.mutable_status()->set_message(std::string(why));
     });
   }
-  void Return(const std::string& id) {
+  void MakeReachable(const std::string& id) {
     EditNode(id, [](pb::Node& node) { node.mutable_status()->set_state(pb::NodeStatus::READY); });
   }
   // The agents of the nodes that are up report once a second.
@@ -75,7 +75,7 @@ class SilenceWorld : public fakes::World {
       }
     }
   }
-  void EndWithNode(const std::string& task_id) {
+  void EndTaskByNodeShutdown(const std::string& task_id) {
     EditTask(task_id, [](Task& task) {
       task.status.state = pb::SHUTDOWN;
       task.status.message = constraint::kNodeShutDownMessage;
@@ -152,13 +152,13 @@ void Flap(SilenceWorld& world) {
   const std::string node = "n" + std::to_string(random.Below(3));
   const std::uint64_t action = random.Below(10);
   if (action < 2) {
-    world.Silence(node);
+    world.MakeUnreachable(node);
   } else if (action == 2) {
-    for (const char* id : {"n1", "n2"}) world.Silence(id, constraint::kMassLossSuffix);
+    for (const char* id : {"n1", "n2"}) world.MakeUnreachable(id, constraint::kMassLossSuffix);
   } else if (action < 5) {
     world.ChangeLeader();
   } else {
-    world.Return(node);
+    world.MakeReachable(node);
   }
   world.starts_fail = random.Below(8) == 0;
   world.sim().RunFor(random.Between(0ms, 100ms));
@@ -182,7 +182,7 @@ void PlayOutages(std::uint64_t seed, std::map<std::string, int>& counters) {
   world.Pass(15s);
   const auto databases = world.Ids("db");
   for (int step = 0; step < 30; ++step) Flap(world);
-  for (const char* id : {"n0", "n1", "n2"}) world.Return(id);
+  for (const char* id : {"n0", "n1", "n2"}) world.MakeReachable(id);
   world.Pass(20s);
   for (const char* id : {"web", "limited", "db"}) EXPECT_EQ(world.Wanted(id).size(), 3U) << id;
   for (const char* id : {"once", "job", "agent"}) EXPECT_EQ(world.Tasks(id).size(), 3U) << id;
@@ -208,7 +208,7 @@ void OnePerNode(pb::Service& service) {
   service.mutable_spec()->mutable_task()->mutable_placement()->set_max_replicas(1);
 }
 
-TEST(SilenceTest, AnUpdatePassesASilentNodeByAndEndsAtItsReturn) {
+TEST(SilenceTest, AnUpdateSkipsAnUnreachableNodeAndCatchesUpAtItsReturn) {
   for (const bool global : {false, true}) {
     // The node becomes unreachable before the update, or while one of the slots is being updated.
     for (const Duration after : {0s, 6s, 20s, 34s}) {
@@ -219,14 +219,14 @@ TEST(SilenceTest, AnUpdatePassesASilentNodeByAndEndsAtItsReturn) {
       world.Pass(15s);
       world.UpdateService("web", [](auto& spec) { spec.mutable_task()->set_force_update(1); });
       world.Pass(after);
-      world.Silence("n1");
+      world.MakeUnreachable("n1");
       world.Pass(1min);
       EXPECT_EQ(world.Service("web")->update_status().state(), pb::UpdateStatus::COMPLETED)
           << global << " " << after.count();
       const Index before = world.view()->index();
       world.Pass(20s);
       EXPECT_EQ(world.view()->index(), before) << "nothing is written while the node is away";
-      world.Return("n1");
+      world.MakeReachable("n1");
       world.Pass(40s);
       EXPECT_EQ(world.VerdictOn("web"), "running ");
       for (const TaskPtr& task : world.Wanted("web")) EXPECT_EQ(task->spec->force_update(), 1U);
@@ -234,12 +234,12 @@ TEST(SilenceTest, AnUpdatePassesASilentNodeByAndEndsAtItsReturn) {
   }
 }
 
-TEST(SilenceTest, ScalingDownRemovesTheSilentSlotFirst) {
+TEST(SilenceTest, ScalingDownRemovesTheUnreachableSlotFirst) {
   for (const char* silent : {"n0", "n1", "n2"}) {
     SilenceWorld world;
     world.AddService("web", 3, OnePerNode);
     world.Pass(15s);
-    world.Silence(silent);
+    world.MakeUnreachable(silent);
     world.Pass(2s);
     world.UpdateService("web", [](auto& spec) { spec.mutable_replicated()->set_replicas(2); });
     world.Pass(3s);
@@ -254,18 +254,18 @@ TEST(SilenceTest, OutagesUseNoRestartAttempt) {
   world.Pass(15s);
   const std::string home = world.Wanted("web").at(0)->node_id;
   world.starts_fail = true;
-  world.Silence(home);
+  world.MakeUnreachable(home);
   world.Pass(30s);
   EXPECT_THAT(world.VerdictOn("web"), testing::StartsWith("failing"));
   world.starts_fail = false;
-  world.Return(home);
+  world.MakeReachable(home);
   world.Pass(1s);
   EXPECT_EQ(world.VerdictOn("web"), "running ");
   for (int round = 0; round < 3; ++round) {
     const std::string node = world.Wanted("web").at(0)->node_id;
-    world.Silence(node);
+    world.MakeUnreachable(node);
     world.Pass(15s);
-    world.Return(node);
+    world.MakeReachable(node);
     world.ChangeLeader();
     world.Pass(2s);
     EXPECT_NE(world.Wanted("web").at(0)->node_id, node);
@@ -280,33 +280,33 @@ TEST(SilenceTest, AStandbyGoesOnIfTheMachineReturnsWithoutItsTask) {
   world.AddService("web", 1);
   world.Pass(15s);
   const TaskPtr old = world.Wanted("web").at(0);
-  world.Silence(old->node_id);
+  world.MakeUnreachable(old->node_id);
   world.Pass(4s);
   auto standby = world.Ids("web");
   standby.erase(old->id);
-  world.Return(old->node_id);
+  world.MakeReachable(old->node_id);
   world.Pass(1s);
-  world.EndWithNode(old->id);
+  world.EndTaskByNodeShutdown(old->id);
   world.Pass(15s);
   EXPECT_EQ(world.Ids("web"), standby);
   EXPECT_EQ(world.VerdictOn("web"), "running ");
 }
 
-TEST(SilenceTest, ALeaderThatHearsNobodyServesButEndsNoTask) {
+TEST(SilenceTest, AnIsolatedLeaderServesWithStandbysButEndsNoTask) {
   SilenceWorld world;
   world.AddService("web", 3);
   world.Pass(15s);
   const auto before = world.Ids("web");
-  for (const char* id : {"n1", "n2"}) world.Silence(id, constraint::kMassLossSuffix);
+  for (const char* id : {"n1", "n2"}) world.MakeUnreachable(id, constraint::kMassLossSuffix);
   world.Pass(30s);
   EXPECT_EQ(world.VerdictOn("web"), "running ");
   EXPECT_THAT(world.Ids("web"), testing::IsSupersetOf(before));
   // The leader reaches n1 again, so n2 now counts as really lost.
-  world.Return("n1");
+  world.MakeReachable("n1");
   world.Pass(10s);
   EXPECT_EQ(world.Wanted("web").size(), 3U);
   EXPECT_EQ(std::ranges::count(world.Wanted("web"), "n0", &Task::node_id), 2);
-  world.Return("n2");
+  world.MakeReachable("n2");
   world.Pass(2s);
   EXPECT_THAT(world.VerdictOn("web"),
               HasSubstr("running 2 replicas share node n0, and n2 has none"));
@@ -319,12 +319,12 @@ TEST(SilenceTest, ASlotThatWasGivenUpFailsUntilItsServiceIsDeployed) {
                    [](pb::Service& service) { service.mutable_spec()->mutable_global(); });
   world.Pass(15s);
   const auto tasks = world.Wanted("web");
-  world.Silence(tasks.at(0)->node_id);
+  world.MakeUnreachable(tasks.at(0)->node_id);
   world.Pass(2s);
   EXPECT_THAT(world.VerdictOn("web"), testing::ContainsRegex("^failing node .* is unreachable"));
   EXPECT_EQ(world.VerdictOn("agent"), "running ");
-  world.Return(tasks[0]->node_id);
-  world.EndWithNode(tasks[0]->id);
+  world.MakeReachable(tasks[0]->node_id);
+  world.EndTaskByNodeShutdown(tasks[0]->id);
   world.Pass(2s);
   world.ChangeLeader();
   world.Pass(15s);

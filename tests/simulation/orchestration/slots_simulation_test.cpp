@@ -161,14 +161,14 @@ class Shop {
   void Report(const std::string& id) {
     TaskPtr task = world.GetTask(id);
     if (!task || !IsUp(task->node_id) || NextState(*task) == task->status.state) return;
-    Step(task->node_id);
+    CountDownToMishap(task->node_id);
     task = world.GetTask(id);
     if (task && IsUp(task->node_id)) world.SetState(id, NextState(*task));
-    Look();
-    if (task) Step(task->node_id);
+    RecordAvailability();
+    if (task) CountDownToMishap(task->node_id);
   }
   // The leader changes with every mishap. `node` is the node on which the update is in progress.
-  void Step(const std::string& node) {
+  void CountDownToMishap(const std::string& node) {
     if (steps_left_ == 0) return;
     if (--steps_left_ > 0) return;
     world.Stop();
@@ -181,7 +181,7 @@ class Shop {
     }
     if (mishap_ == Mishap::kDeadNode || mishap_ == Mishap::kSlowReboot) Kill(node);
   }
-  void Look() {
+  void RecordAvailability() {
     fewest_serving = std::min(fewest_serving, ServingTasks().size());
     std::set<std::string> started;
     for (const TaskPtr& task : world.Tasks("shop")) {

@@ -45,14 +45,15 @@ class StallsTest : public testing::Test {
       if (edit) edit(spec);
     });
   }
-  // Simulates the agents. The nodes in `silent_` make no progress, and the tasks in `slow_` do not
-  // stop.
+  // Simulates the agents. The nodes in `stalled_nodes_` make no progress, and the tasks in
+  // `unstoppable_tasks_` do not stop.
   void Run(Duration time) {
     for (; time > 0s; time -= 1s) {
       for (const TaskPtr& task : world_.Tasks("web")) {
         const pb::TaskState state = task->status.state;
         if (state < pb::ASSIGNED || state >= task->desired_state || IsTerminal(state)) continue;
-        if (silent_.contains(task->node_id) || slow_.contains(task->id)) continue;
+        if (stalled_nodes_.contains(task->node_id) || unstoppable_tasks_.contains(task->id))
+          continue;
         const bool stops = task->desired_state >= pb::SHUTDOWN;
         world_.SetState(task->id, stops ? pb::SHUTDOWN : task->desired_state);
         fewest_running_ = std::min(fewest_running_, world_.Running("web").size());
@@ -61,13 +62,13 @@ class StallsTest : public testing::Test {
     }
   }
   void ReportOutage(const std::string& node_id) {
-    silent_.insert(node_id);
+    stalled_nodes_.insert(node_id);
     world_.EditNode(node_id, [](pb::Node& node) {
       LabelsOf(node)["swarm.unavailable.docker"] = "connection refused";
     });
   }
   void EndOutage(const std::string& node_id) {
-    silent_.erase(node_id);
+    stalled_nodes_.erase(node_id);
     world_.EditNode(node_id,
                     [](pb::Node& node) { LabelsOf(node).erase("swarm.unavailable.docker"); });
   }
@@ -89,8 +90,8 @@ class StallsTest : public testing::Test {
   }
 
   fakes::World world_;
-  std::set<std::string> silent_;
-  std::set<std::string> slow_;
+  std::set<std::string> stalled_nodes_;
+  std::set<std::string> unstoppable_tasks_;
   std::size_t fewest_running_ = 0;
 };
 
@@ -122,10 +123,10 @@ TEST_F(StallsTest, AnUnavailableExecutorGetsNoTasksAndTheySayWhy) {
   EXPECT_EQ(Nodes(), NodeIds{"a"});
 }
 
-TEST_F(StallsTest, OnlyTasksThatNeverStartedLeaveWhateverTheRestartPolicy) {
+TEST_F(StallsTest, AnOutageMovesOnlyUnstartedTasksWhateverTheRestartPolicy) {
   Begin({"a", "b"});
   AddWeb(2, RestartNothing);
-  silent_.insert("a");
+  stalled_nodes_.insert("a");
   world_.UpdateService("web", [](pb::ServiceSpec& s) { s.mutable_replicated()->set_replicas(4); });
   Run(1min);
   ASSERT_EQ(Nodes(), (NodeIds{"a", "b", "b"}));
@@ -140,7 +141,7 @@ TEST_F(StallsTest, OnlyTasksThatNeverStartedLeaveWhateverTheRestartPolicy) {
 
 TEST_F(StallsTest, ANewLeaderMovesStrandedTasksOfAJob) {
   Begin({"a", "b"});
-  silent_.insert("a");
+  stalled_nodes_.insert("a");
   AddWeb(0, [](pb::ServiceSpec& spec) {
     spec.mutable_replicated_job()->set_max_concurrent(2);
     spec.mutable_replicated_job()->set_total_completions(2);
@@ -159,7 +160,7 @@ TEST_F(StallsTest, ANewLeaderMovesStrandedTasksOfAJob) {
 TEST_F(StallsTest, AGlobalUpdatePassesAnUnavailableExecutorAndReachesItLater) {
   Begin({"a", "b", "c"});
   AddWeb(0, [](pb::ServiceSpec& spec) { spec.mutable_global(); });
-  silent_.insert("a");
+  stalled_nodes_.insert("a");
   SetImage("new");
   Run(20s);
   ReportOutage("a");
@@ -230,7 +231,7 @@ class GracePeriodTest : public StallsTest {
       spec.mutable_task()->mutable_container()->mutable_stop_grace_period()->set_seconds(300);
     });
     old_ = world_.Running("web").at(0);
-    slow_.insert(old_->id);
+    unstoppable_tasks_.insert(old_->id);
     SetImage("new");
     Run(290s);
     ASSERT_EQ(RunningWith("new"), 0);
@@ -240,7 +241,7 @@ class GracePeriodTest : public StallsTest {
 };
 
 TEST_F(GracePeriodTest, TheNewTaskStartsWhenTheOldOneHasStopped) {
-  slow_.clear();
+  unstoppable_tasks_.clear();
   Run(3s);
   EXPECT_EQ(RunningWith("new"), 1);
 }
@@ -256,7 +257,7 @@ TEST_F(GracePeriodTest, TheNextUpdateAndTheNextLeaderWaitToo) {
   ChangeLeader();
   Run(2min);
   EXPECT_EQ(RunningWith("newer"), 0);
-  slow_.clear();
+  unstoppable_tasks_.clear();
   Run(10s);
   EXPECT_EQ(RunningWith("newer"), 1);
 }
@@ -291,7 +292,7 @@ TEST_F(StallsTest, DurationsThatOverflowAreVeryLong) {
   EXPECT_EQ(world_.Wanted("web").at(2)->desired_state, pb::READY);
 }
 
-TEST_F(StallsTest, AFailureRatioThatIsNoNumberKeepsThePace) {
+TEST_F(StallsTest, ANanFailureRatioKeepsTheUpdateDelay) {
   Begin({"a"});
   AddWeb(3, [](pb::ServiceSpec& spec) {
     spec.mutable_update()->mutable_delay()->set_seconds(100);

@@ -50,7 +50,7 @@ class ClassicTest : public testing::Test {
   std::vector<std::unique_ptr<Instance>> filters_;
 };
 
-TEST_F(ClassicTest, ATaskFollowsTheOneThatItNames) {
+TEST_F(ClassicTest, ContainerAffinityPlacesTasksBesideTheNamedService) {
   Run("web", 5, {"affinity:container==db"});
   EXPECT_EQ(world_.GetTask("web1")->status.err,
             "no suitable node (affinity not satisfied on 3 nodes)");
@@ -74,7 +74,7 @@ TEST_F(ClassicTest, TasksOfAServiceMayAvoidEachOther) {
 }
 
 // This is how the classic Docker Swarm behaves.
-TEST_F(ClassicTest, AWishThatCannotBeMetIsIgnored) {
+TEST_F(ClassicTest, ASoftAffinityThatCannotBeMetIsIgnored) {
   Run("web", 1, {"affinity:image==~redis", "constraint:node==~n2"});
   EXPECT_NE(NodeOf("web1"), "");
   Run("other", 3, {"constraint:node==~n2"});

@@ -122,7 +122,7 @@ bool TestNode::Launch(const Words& flags) {
   return running();
 }
 
-bool TestNode::Found() {
+bool TestNode::CreateCluster() {
   if (!HasVersion()) return StartAsEntered();
   return (running() || Launch(entry_flags_)) && Succeeded(Ctl({"init"}));
 }
@@ -180,7 +180,7 @@ TestEngine::TestEngine(std::string name, DockerEngine& engine) : engine_(engine)
   ctl_flags_ = {"--timeout", "30s"};
 }
 
-bool TestEngine::Found() {
+bool TestEngine::CreateCluster() {
   return (running() || Start()) && Succeeded(Docker({"swarm", "init", "--advertise-addr",
                                                      engine_.ip(), "--listen-addr", address_}));
 }

@@ -14,7 +14,7 @@
 namespace swarm::test {
 namespace {
 
-constexpr std::size_t kShownOfALog = 65'536;
+constexpr std::size_t kShownLogBytes = 65'536;
 
 void ReplaceAll(std::string& text, const std::string& name, const std::string& value) {
   for (auto at = text.find(name); at != std::string::npos; at = text.find(name, at + value.size()))
@@ -50,7 +50,7 @@ std::string ConfigOf(const NodeOptions& options) {
 }
 
 std::string EndOfLog(const std::string& title, const std::string& log) {
-  return "\n---- " + title + "\n" + log.substr(log.size() - std::min(log.size(), kShownOfALog));
+  return "\n---- " + title + "\n" + log.substr(log.size() - std::min(log.size(), kShownLogBytes));
 }
 
 }  // namespace
@@ -67,7 +67,7 @@ TestCluster::~TestCluster() {
   const auto running =
       std::find_if(nodes_.begin(), nodes_.end(), [](const auto& node) { return node->running(); });
   if (running == nodes_.end()) return;
-  RemoveServices(founder_ != nullptr && founder_->running() ? *founder_ : **running);
+  RemoveServices(first_member_ != nullptr && first_member_->running() ? *first_member_ : **running);
   for (auto node = nodes_.rbegin(); node != nodes_.rend(); ++node) (*node)->End();
 }
 
@@ -140,9 +140,10 @@ TestEngine& TestCluster::AddEngine(bool newest) {
 }
 
 bool TestCluster::Enter(Member& member, const std::string& role) {
-  if (founder_ != nullptr) return member.Join(founder_->address(), JoinToken(*founder_, role));
-  founder_ = &member;
-  return member.Found();
+  if (first_member_ != nullptr)
+    return member.Join(first_member_->address(), JoinToken(*first_member_, role));
+  first_member_ = &member;
+  return member.CreateCluster();
 }
 
 bool TestCluster::StartNode(const std::string& name, const std::string& role, Words flags) {

@@ -8,7 +8,7 @@
 namespace swarm::frozen {
 namespace {
 
-std::string Below(const std::string& path, std::string_view name) {
+std::string ChildPath(const std::string& path, std::string_view name) {
   return name.empty() ? path : path + "." + std::string(name);
 }
 
@@ -16,8 +16,8 @@ std::string Below(const std::string& path, std::string_view name) {
 void DescribeShape(const std::string& path, const std::string& source,
                    const dockerapi::Shape& shape) {
   for (const dockerapi::Field& field : shape) {
-    const std::string name = Below(path, field.json);
-    const std::string from = Below(source, field.message);
+    const std::string name = ChildPath(path, field.json);
+    const std::string from = ChildPath(source, field.message);
     DescribeShape(name, from, field.shape);
     if (field.json.empty()) continue;
     Fact("docker ", name, ": is ", from.empty() ? "." : from,

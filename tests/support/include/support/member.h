@@ -54,7 +54,7 @@ class Member {
 
   // These create a cluster or join one. Both start the member if it is not running, and return
   // whether it has entered the cluster.
-  virtual bool Found() = 0;
+  virtual bool CreateCluster() = 0;
   virtual bool Join(const std::string& address, const std::string& token) = 0;
   // Starts the member with its existing state, and returns whether it is ready.
   virtual bool Start() = 0;
@@ -109,7 +109,7 @@ class TestNode : public Member {
   bool Launch(const Words& flags = {});
   // If the configuration has the key `version`, these use `swarmctl init` and `swarmctl join`.
   // Otherwise they use swarmd's flags.
-  bool Found() override;
+  bool CreateCluster() override;
   bool Join(const std::string& address, const std::string& token) override;
   // Starts the node with the flags with which it entered its cluster, as a systemd unit would.
   bool StartAsEntered() { return Start(entry_flags_ + join_flags_); }
@@ -164,7 +164,7 @@ class TestEngine final : public Member {
  public:
   TestEngine(std::string name, DockerEngine& engine);
 
-  bool Found() override;
+  bool CreateCluster() override;
   bool Join(const std::string& address, const std::string& token) override;
   // Returns once the engine answers. Its manager takes a little longer.
   bool Start() override;

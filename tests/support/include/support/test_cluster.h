@@ -119,7 +119,7 @@ class TestCluster {
   std::vector<std::unique_ptr<TestEngine>> engines_;
   std::vector<std::unique_ptr<TestNode>> nodes_;
   std::vector<Member*> members_;
-  Member* founder_ = nullptr;
+  Member* first_member_ = nullptr;
   std::set<Member*> workers_;
   std::map<std::string, Member*> by_id_;
 };
