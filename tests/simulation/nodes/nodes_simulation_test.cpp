@@ -1,4 +1,5 @@
-// SWARM_SEED=N replays one seed, SWARM_RUNS=N runs as many, SWARM_SOAK=1 thousands.
+// Runs the scenario of recovery.h with many seeds. SWARM_SEED=N replays one seed, SWARM_RUNS=N runs
+// N seeds, and SWARM_SOAK=1 runs thousands.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
