@@ -35,8 +35,8 @@ struct Output {
   std::vector<std::string> texts() const;
 };
 
-// A file that exists only in the rig's image. A program gets that image if it claims the field
-// `root`.
+// A file that exists only in the rig's image. A program gets that image if its Description lists
+// the field `root` as supported.
 inline constexpr const char* kImageFile = "/conformance/from-image";
 
 // Constructing the rig does not wait for the program. Call Describe for that.
@@ -60,7 +60,7 @@ class ProgramRig final : public ThreadedRig {
   // Waits until the program has started for the first time. An error says why it does not answer.
   Result<pb::NodeDescription> Describe();
   // Returns the program's description of itself.
-  swarmd::executor::v1::Description Claims();
+  swarmd::executor::v1::Description ProgramDescription();
   // Calls the program directly, bypassing the plugin's controllers, and returns its answer.
   Result<swarmd::executor::v1::HealthResult> CheckHealth(const std::string& task_id,
                                                          const std::string& script,

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-// Two plugins' libraries are linked, and may have files of the same names.
+// These paths are relative, because the two linked plugins may have headers of the same name.
 #include "../../../plugins/agent/src/agent_unit.h"
 #include "../../../plugins/agent/src/options.h"
 #include "../../../plugins/executor-sim/src/sim_executor.h"
@@ -50,7 +50,7 @@ class CountingExecutor final : public Executor {
 // Limits concurrent connection attempts; further agents back off. A real node has its own CPU for
 // its handshake and its first assignments. Here thousands of agents share a few threads, and would
 // all be stuck in those threads' queues.
-constexpr int kMostDialling = 12;
+constexpr int kMaxConcurrentDials = 12;
 std::atomic<int> dialling = 0;
 
 // Plays the part of a node's core for one agent. Like the core, it dials again for each session.
@@ -60,7 +60,7 @@ class NodeCore final : public ManagerSource, public AgentEvents {
       : network_(network), address_(std::move(address)), counters_(counters) {}
 
   std::shared_ptr<Channel> Select() noexcept override {
-    if (dialling >= kMostDialling) return nullptr;
+    if (dialling >= kMaxConcurrentDials) return nullptr;
     if (!std::exchange(dialling_, true)) ++dialling;
     DialOptions options;
     options.server_name = "swarm-manager";
@@ -115,13 +115,14 @@ Result<AgentCounters*> AgentCounters::Map(int descriptor) {
 
 Status RunAgents(const AgentGroup& group) {
   SWARM_ASSIGN_OR_RETURN(AgentCounters * counters, AgentCounters::Map(kCountersDescriptor));
-  // On one thread, each step of a task would wait for the returning agents of other nodes.
+  // Use several threads. With only one, each step of a task would wait behind the other agents that
+  // are reconnecting.
   const auto runtime = MakeRuntime({.threads = 4});
   rpc::NetworkOptions options;
   options.io = rpc::MakeIoThread();
   SWARM_ASSIGN_OR_RETURN(const auto authority, rpc::MakeNetwork(options)->Dial(group.address, {}));
   executor_sim::SimOptions machine;
-  machine.labels[kGroupLabel] = group.fate;
+  machine.labels[kGroupLabel] = group.group_label;
   std::deque<SimulatedNode> nodes;
   while (std::ssize(nodes) < group.count) {
     SWARM_ASSIGN_OR_RETURN(const Admitted admitted,

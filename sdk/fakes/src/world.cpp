@@ -49,14 +49,14 @@ class World::Runner {
       return true;
     });
   }
-  bool OnItsNode(const Reader& reader, const Task& task) const {
+  bool CanAdvance(const Reader& reader, const Task& task) const {
     if (!assigned_only_) return true;
     if (task.status.state < pb::ASSIGNED) return false;
     const auto node = reader.Get<pb::Node>(task.node_id);
     return node && node->status().state() == pb::NodeStatus::READY;
   }
   std::optional<pb::TaskState> Next(const Reader& reader, const Task& task) const {
-    if (!OnItsNode(reader, task)) return std::nullopt;
+    if (!CanAdvance(reader, task)) return std::nullopt;
     const pb::TaskState state = task.status.state;
     if (IsTerminal(state)) return std::nullopt;
     if (task.desired_state >= pb::SHUTDOWN) return pb::SHUTDOWN;
@@ -67,10 +67,10 @@ class World::Runner {
     }
     return std::nullopt;
   }
-  // A task of a job ends by itself.
+  // Returns COMPLETE for a job's running task, because such a task ends by itself.
   std::optional<pb::TaskState> End(const Reader& reader, const Task& task) const {
     const bool ends = task.desired_state == pb::COMPLETE && task.status.state == pb::RUNNING;
-    return ends && OnItsNode(reader, task) ? std::optional(pb::COMPLETE) : std::nullopt;
+    return ends && CanAdvance(reader, task) ? std::optional(pb::COMPLETE) : std::nullopt;
   }
   void Advance(const TaskPtr& task) {
     const ViewPtr view = world_.view();
@@ -130,7 +130,8 @@ World::World(std::uint64_t seed)
       store_(machine_.runtime()),
       context_(machine_.runtime()) {
   context_.Provide<Store>(kStoreRole, store_);
-  // No real cluster begins at index 0, where an object's version would equal an unset one.
+  // Write a dummy object to advance the store's index. No real cluster is at index 0, where an
+  // object's version would equal an unset version.
   Write([](Transaction& tx) {
     auto first = std::make_shared<pb::Config>();
     first->set_id("first");

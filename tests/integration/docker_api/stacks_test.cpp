@@ -32,11 +32,11 @@ class StacksTest : public testing::Test {
     teams_.Begin(manager_, {.simulated = true});
   }
   // Removes empty values, which some clients leave out.
-  static Json Filled(const Json& json) {
+  static Json WithoutEmptyValues(const Json& json) {
     if (!json.is_structured()) return json;
     Json out = json.is_array() ? Json::array() : Json::object();
     for (const auto& [key, value] : json.items()) {
-      const Json inner = Filled(value);
+      const Json inner = WithoutEmptyValues(value);
       const bool empty = inner.is_structured() && inner.empty();
       if (json.is_array()) out.push_back(inner);
       if (json.is_object() && !empty) out[key] = inner;
@@ -48,11 +48,12 @@ class StacksTest : public testing::Test {
     Json out = Json::object();
     for (const Json& service :
          Json::parse(manager_.GoodCtl({"service", "ls", "--format", "json"}))) {
-      out[service["spec"]["annotations"]["name"].get<std::string>()] = Filled(service["spec"]);
+      out[service["spec"]["annotations"]["name"].get<std::string>()] =
+          WithoutEmptyValues(service["spec"]);
     }
     return out;
   }
-  // Returns the tasks once the services have as many as they want.
+  // Waits until all services have their desired number of tasks, and returns the tasks' IDs.
   std::set<std::string> Tasks() {
     std::size_t wanted = 0;
     const Json services = Services();
@@ -79,7 +80,7 @@ class StacksTest : public testing::Test {
   TwoTeams teams_;
 };
 
-TEST_F(StacksTest, BothWaysLeadToTheSameServices) {
+TEST_F(StacksTest, DockerAndSwarmctlDeployTheSameServices) {
   int count = 0;
   for (const auto& file : std::filesystem::directory_iterator(StacksFolder())) {
     if (file.path().extension() != ".yaml") continue;
@@ -123,7 +124,7 @@ TEST_F(StacksTest, DockersClientDeploysChangedSecrets) {
   EXPECT_NE(Tasks(), tasks);
   deploy("third");
   deploy("fourth");
-  // Docker's client makes releases too, and their secrets stay.
+  // Deployments by Docker's client are recorded as releases too, so a rollback finds their secrets.
   manager_.GoodCtl({"stack", "rollback", "shop", "2", "--wait"});
   EXPECT_EQ(Services()["shop_db"]["task"]["container"]["secrets"][0]["secret_name"], second);
   EXPECT_EQ(deploy("first"), "shop_pw");

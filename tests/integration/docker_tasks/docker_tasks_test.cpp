@@ -1,4 +1,5 @@
-// Docker's clients against the task of a worker, at its manager and at the worker itself.
+// Tests that Docker's clients see a worker's task as a container, both through the manager's socket
+// and through the worker's own.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -28,7 +29,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
     cluster_.defaults() = ContainerNode(executor, Host::kLoopback);
     if (executor == "process") cluster_.defaults().executor = "{use: process, default: true}";
     ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
-    asked_ = manager_ = &cluster_["n1"];
+    api_node_ = manager_ = &cluster_["n1"];
     if (executor == "oci") LoadToolImage(*manager_);
     manager_->GoodDocker({"service", "create", "--detach", "--no-resolve-image", "--name", "web",
                           "--label", "swarm.executor=" + executor, "--constraint",
@@ -45,7 +46,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   // The script has the container's short ID in $ID, and a folder in $HERE.
   Finished Script(const std::string& script) {
-    auto environment = asked_->DockerEnvironment();
+    auto environment = api_node_->DockerEnvironment();
     environment["ID"] = id_;
     environment["HERE"] = manager_->folder().path();
     return Execute({"sh", "-ec", script}, environment);
@@ -53,14 +54,14 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   void ExpectDescription() {
     const std::string name = "web.1." + task_;
-    EXPECT_THAT(asked_->GoodDocker({"ps", "--format", "{{.Names}} {{.Status}}"}),
+    EXPECT_THAT(api_node_->GoodDocker({"ps", "--format", "{{.Names}} {{.Status}}"}),
                 StartsWith(name + " Up "));
     EXPECT_EQ(
-        asked_->GoodDocker({"inspect", "-f", "{{.State.Status}} {{.Config.Entrypoint}}", name}),
+        api_node_->GoodDocker({"inspect", "-f", "{{.State.Status}} {{.Config.Entrypoint}}", name}),
         "running [sh]\n");
     Finished logs;
     EXPECT_TRUE(Eventually(
-        [&] { return (logs = asked_->Docker({"logs", id_})).err.ends_with("warned\n"); }, 60s))
+        [&] { return (logs = api_node_->Docker({"logs", id_})).err.ends_with("warned\n"); }, 60s))
         << logs.err;
     EXPECT_EQ(logs.out, "started\n");
   }
@@ -73,14 +74,16 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
     EXPECT_EQ(ran.err, "bad\n");
     EXPECT_EQ(Good(Script("head -c 20000000 /dev/zero | docker exec -i $ID busybox wc -c")),
               "20000000\n");
-    // On the task's own node an engine answers, and it resets a connection that has unread input.
-    const bool by_engine = asked_ != manager_ && std::string(GetParam()) == "docker";
+    // On the task's own node, the Docker Engine serves the exec. It resets a connection that has
+    // unread input, so it gets no endless input.
+    const bool by_engine = api_node_ != manager_ && std::string(GetParam()) == "docker";
     const std::string input = by_engine ? "echo y" : "yes";
     EXPECT_EQ(Good(Script(input + " | docker exec -i $ID busybox head -1")), "y\n");
     EXPECT_GE(Script("docker exec $ID no-such-program").code, 126);
   }
 
-  // The paths are in /tmp, because a process task has the machine's files.
+  // The paths inside the task are in the test's folder, because a process task shares the machine's
+  // file system.
   void ExpectFiles() {
     Good(Script(
         "docker exec -d $ID sh -c \"busybox mkdir -p $HERE/in && echo late > $HERE/in/mark\""));
@@ -95,7 +98,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   TestCluster cluster_;
   TestNode* manager_ = nullptr;
-  TestNode* asked_ = nullptr;
+  TestNode* api_node_ = nullptr;
   std::string task_;
   std::string id_;
 };
@@ -141,7 +144,7 @@ TEST_P(DockerTasksTest, AreContainersFromStartToEnd) {
 }
 
 TEST_P(DockerTasksTest, AreContainersAtAWorkerWithoutAManager) {
-  asked_ = &cluster_["n2"];
+  api_node_ = &cluster_["n2"];
   ASSERT_TRUE(manager_->Stop());
   EXPECT_EQ(Good(Script("docker ps -q")), id_ + "\n");
   ExpectDescription();
@@ -160,7 +163,7 @@ TEST_P(DockerTasksTest, AreContainersAtAWorkerWithoutAManager) {
       60s));
   for (const std::string method : {"exec", "kill"}) {
     const std::string search =
-        "grep -rqi 'method[^,]*" + method + "' " + asked_->state() + "/audit";
+        "grep -rqi 'method[^,]*" + method + "' " + api_node_->state() + "/audit";
     EXPECT_TRUE(Eventually([&] { return Script(search).code == 0; }, 60s)) << method;
   }
   ASSERT_TRUE(manager_->Start());

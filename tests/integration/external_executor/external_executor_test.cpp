@@ -1,5 +1,5 @@
-// An executor in Python as its author meets it: the installed template and conformance command, and
-// real nodes. The steps are those of docs/plugin-author.md.
+// Tests the tools for authors of Python executors: the installed template and conformance command,
+// and the template on real nodes. The steps are those of docs/plugin-author.md.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -70,7 +70,7 @@ class ExternalExecutorTest : public testing::Test {
     }
     return out;
   }
-  static bool Runs(int pid) {
+  static bool ProcessIsAlive(int pid) {
     const std::string stat = ReadText("/proc/" + std::to_string(pid) + "/stat");
     return !stat.empty() && stat.find(") Z ") == std::string::npos;
   }
@@ -121,7 +121,8 @@ TEST_F(ExternalExecutorTest, TheTemplatePassesWithImages) {
 }
 
 TEST_F(ExternalExecutorTest, AProgramFailsForEachFieldThatItIgnores) {
-  // The case of `ports` needs a minute to fail, and that of `cpu_limit` an idle machine.
+  // `ports` is left out because its case takes a minute to fail, and `cpu_limit` because its case
+  // fails only on an idle machine.
   Words fields = {"image",  "hostname",  "user",         "groups",        "secrets", "configs",
                   "mounts", "read_only", "memory_limit", "process_limit", "volumes"};
   if (geteuid() == 0) fields = fields + Words{"network", "root"};
@@ -174,7 +175,8 @@ TEST_P(PythonTemplateTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
         },
         60s));
     EXPECT_EQ(TasksOf(node, "clock"), tasks);
-    for (const auto& [id, row] : tasks) EXPECT_TRUE(Runs(std::stoi(row.substr(row.rfind(' ')))));
+    for (const auto& [id, row] : tasks)
+      EXPECT_TRUE(ProcessIsAlive(std::stoi(row.substr(row.rfind(' ')))));
   };
   expect_same_tasks();
 
@@ -203,14 +205,14 @@ TEST_P(PythonTemplateTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
   ASSERT_GT(last, 0);
   ASSERT_EQ(kill(last, SIGSTOP), 0);
   node.Kill();
-  EXPECT_TRUE(Eventually([&] { return !Runs(last); }, 60s));
+  EXPECT_TRUE(Eventually([&] { return !ProcessIsAlive(last); }, 60s));
   ASSERT_TRUE(node.StartAsEntered());
   expect_same_tasks();
 
   node.GoodCtl({"service", "rm", "clock"});
   for (const auto& [id, row] : tasks) {
     const int pid = std::stoi(row.substr(row.rfind(' ')));
-    EXPECT_TRUE(Eventually([pid] { return !Runs(pid); }, 60s));
+    EXPECT_TRUE(Eventually([pid] { return !ProcessIsAlive(pid); }, 60s));
   }
 }
 
@@ -241,7 +243,7 @@ TEST_F(ExternalExecutorTest, ATaskWhoseProgramIsNoLongerConfiguredDoesNotRunTwic
   EXPECT_EQ(TasksOf(node, "nap").size(), 2U);
 }
 
-TEST_F(ExternalExecutorTest, AWorkerHasSeveralAndSaysWhichIsNotReady) {
+TEST_F(ExternalExecutorTest, AWorkerRunsSeveralProgramsAndReportsTheBrokenOne) {
   TestCluster cluster({.executor = "{use: sim}"});
   ASSERT_TRUE(cluster.StartNode("m"));
   TestNode& manager = cluster["m"];

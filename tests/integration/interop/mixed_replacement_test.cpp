@@ -12,14 +12,14 @@ namespace swarm::test {
 namespace {
 
 // Requests the service from every engine in a loop.
-class Visitor {
+class BackgroundClient {
  public:
-  explicit Visitor(std::vector<std::string> addresses) : addresses_(std::move(addresses)) {
+  explicit BackgroundClient(std::vector<std::string> addresses) : addresses_(std::move(addresses)) {
     thread_ = std::thread([this] {
       while (!end_) Round();
     });
   }
-  ~Visitor() {
+  ~BackgroundClient() {
     end_ = true;
     thread_.join();
   }
@@ -54,8 +54,9 @@ class MixedReplacementTest : public ::testing::Test {
     for (const bool newest : {false, true, false}) engines_.push_back(&group_.AddEngine(newest));
     for (const char* name : {"m1", "m2", "m3"})
       ours_.push_back(&group_.AddNodeWith(BesideEngines(name)));
-    ASSERT_TRUE(engines_[0]->Found()) << engines_[0]->log();
-    // An engine that leads would replace the tasks of a demoted engine after 15 seconds.
+    ASSERT_TRUE(engines_[0]->CreateCluster()) << engines_[0]->log();
+    // Lengthen the heartbeat period. Otherwise a leading engine would replace the tasks of a
+    // demoted engine after 15 seconds.
     const Finished updated =
         engines_[0]->Docker({"swarm", "update", "--dispatcher-heartbeat", "20s"});
     ASSERT_EQ(updated.code, 0) << updated.err;
@@ -97,7 +98,7 @@ class MixedReplacementTest : public ::testing::Test {
                                                   "/"});
     ASSERT_EQ(created.code, 0) << created.err;
     for (TestEngine* engine : engines_) {
-      ASSERT_TRUE(Eventually([&] { return Visitor::Ask(engine->engine().ip()); }, 60s))
+      ASSERT_TRUE(Eventually([&] { return BackgroundClient::Ask(engine->engine().ip()); }, 60s))
           << engine->log();
     }
   }
@@ -144,7 +145,7 @@ TEST_F(MixedReplacementTest, ManagersAreReplacedOneByOneAndBack) {
   addresses.reserve(engines_.size());
   for (TestEngine* engine : engines_) addresses.push_back(engine->engine().ip());
   const std::set<std::string> containers = Containers();
-  Visitor visitor(addresses);
+  BackgroundClient visitor(addresses);
 
   std::vector<std::string> our_ids;
   for (int i = 0; i < 3; ++i) {
@@ -156,7 +157,7 @@ TEST_F(MixedReplacementTest, ManagersAreReplacedOneByOneAndBack) {
     Demote(through, *engines_[At(i)], 3);
     Write("ours" + std::to_string(i + 1));
   }
-  EXPECT_EQ(Containers(), containers) << "nothing was started anew";
+  EXPECT_EQ(Containers(), containers) << "no container may be restarted";
 
   for (int i = 0; i < 3; ++i) {
     Member& through = i < 2 ? static_cast<Member&>(*ours_[2]) : *engines_[0];

@@ -15,19 +15,20 @@ class MtuTest : public TwoNodesTest {
   }
   void ExpectLargeAnswers() {
     for (int i = 0; i < 2; ++i) {
-      for (const char* way : {"tcp4", "udp4"}) ExpectAnswers(On(kClient), way, Ip(i), "8080");
-      for (const char* way : {"tcp4", "udp4", "tcp6", "udp6"}) {
-        ExpectAnswers(InTask(i), way, "web", "80");
+      for (const char* transport : {"tcp4", "udp4"})
+        ExpectAnswers(On(kClient), transport, Ip(i), "8080");
+      for (const char* transport : {"tcp4", "udp4", "tcp6", "udp6"}) {
+        ExpectAnswers(InTask(i), transport, "web", "80");
       }
     }
   }
 };
 
-TEST_F(MtuTest, RunningTasksFollowTheInterfaceAndALinkThatDropsLargePacketsInSilence) {
+TEST_F(MtuTest, RunningTasksAdaptToTheInterfaceMtuAndToSilentDrops) {
   // The other node cannot learn this MTU from its own routes.
   Shell(On(1), "ip link set eth0 mtu 1400");
   ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
-  // Unlike a real interface, a veth takes four bytes more, for the tag of a VLAN.
+  // Unlike a real interface, a veth accepts four bytes more than its MTU, for a VLAN tag.
   ExpectRoutes(testing::ContainsRegex("mtu 135[04]"));
   ExpectLargeAnswers();
   ExpectCheck(testing::AllOf(testing::StartsWith("No faults"), HasSubstr("packets of 1400 bytes")));

@@ -33,14 +33,15 @@ class NetworksTest : public LanTest {
     for (int i = cluster_.node_count() - 1; i >= 0; --i) {
       EXPECT_TRUE(Node(i).Stop());
       const auto left = [&] { return Shell(On(i), "ip -br link; nft list tables; ip xfrm state"); };
-      // The helper program holds the switch until the last task has ended.
+      // The helper swarm-switch keeps the node's networks until the last task has ended.
       EXPECT_TRUE(Eventually([&] { return !std::regex_search(left(), std::regex("swarm|esp")); }))
           << left();
     }
   }
 
-  // The network "back", and on each node a task of "web".
-  void StartCluster(const Words& of_network, const Words& of_service = kPorts, int tasks = 2) {
+  // Starts both nodes, and creates the network "back" and the global service "web".
+  void StartCluster(const Words& network_flags, const Words& service_flags = kPorts,
+                    int tasks = 2) {
     cluster_.defaults().plugins = {
         "network: {use: overlay, repair_interval: 2s}",
         "components: [{use: defaults}, {use: keymanager, rotation: " + rotation_ + "}]"};
@@ -48,15 +49,16 @@ class NetworksTest : public LanTest {
       TestNode& node = cluster_.AddNode(i == 0 ? "one" : "two");
       if (over_ipv6_) node.ListenOn("[" + Ip6(i) + "]:4242");
       ASSERT_TRUE(cluster_.Enter(node, "worker"));
-      // Managers leave the tasks where they are, so tests see what the nodes do by themselves.
+      // With a long heartbeat period, the manager does not replace the tasks of a lost node. So the
+      // tests see what the nodes do by themselves.
       if (i == 0) Node(0).GoodCtl({"cluster", "update", "--heartbeatperiod", heartbeat_});
     }
     ASSERT_TRUE(NodeIs(Node(0), "two", "READY"));
-    Node(0).GoodCtl(Words{"network", "create", "--name", "back"} + of_network);
+    Node(0).GoodCtl(Words{"network", "create", "--name", "back"} + network_flags);
     Node(0).GoodCtl(Words{"service", "create", "--name", "web", "--image", "none", "--mode",
                           "global", "--network", "back", "--env", "NODE={{.Node.Hostname}}",
                           "--args", probe_ + ",serve"} +
-                    of_service);
+                    service_flags);
     ASSERT_TRUE(Eventually([&] { return Node(0).TasksIn("RUNNING") == tasks; }, 90s));
   }
 
@@ -73,7 +75,8 @@ class NetworksTest : public LanTest {
   std::string Ask(const Words& from, const Words& to) {
     return Execute(from + Words{probe_, "ask"} + to + Words{"24"}).out;
   }
-  testing::AssertionResult Hears(const Words& from, const Words& to, const std::string& pattern) {
+  testing::AssertionResult AnswersMatch(const Words& from, const Words& to,
+                                        const std::string& pattern) {
     std::string heard;
     const auto fits = [&] { return std::regex_match(heard = Ask(from, to), std::regex(pattern)); };
     // After a first failure, do not wait, or each further failure would also run into the timeout.
@@ -82,26 +85,28 @@ class NetworksTest : public LanTest {
                                        << heard << "instead of\n"
                                        << pattern;
   }
-  static std::string BothSee(const std::string& client) {
+  static std::string BothTasksReport(const std::string& client) {
     return "one " + client + "\ntwo " + client + "\n";
   }
   // Expects that tasks see the client's address, via the virtual IP and the published port, on both
   // nodes.
   void ExpectClientsAreSeen(const std::string& protocol, const std::string& family) {
     const auto ip = [&](int host) { return family == "4" ? Ip(host) : Ip6(host); };
-    const std::string way = protocol + family;
+    const std::string transport = protocol + family;
     for (int i = 0; i < 2; ++i) {
-      EXPECT_TRUE(Hears(InTask(i), {way, "web", "80"}, BothSee(AddressOfTask(i, family))));
-      EXPECT_TRUE(Hears(On(kClient), {way, ip(i), "8080"}, BothSee(ip(kClient))));
+      EXPECT_TRUE(AnswersMatch(InTask(i), {transport, "web", "80"},
+                               BothTasksReport(AddressOfTask(i, family))));
+      EXPECT_TRUE(
+          AnswersMatch(On(kClient), {transport, ip(i), "8080"}, BothTasksReport(ip(kClient))));
     }
   }
 
-  // A network-probe that goes on asking.
+  // A network-probe that runs in the background and writes the answers to a file.
   class Client {
    public:
     explicit Client(const Words& argv) : process_(argv, folder_ / "heard") {}
     std::string heard() const { return ReadText(folder_ / "heard"); }
-    bool HearsAgain(const std::string& text) const {
+    bool AwaitNewAnswer(const std::string& text) const {
       const std::size_t from = heard().size();
       return Eventually([&] { return heard().find(text, from) != text.npos; }, 60s);
     }
@@ -127,7 +132,7 @@ TEST_F(NetworksTest, NamesAndPortsLeadToAllTasksWhichSeeTheClient) {
   EXPECT_THAT(Shell(InTask(0), "getent hosts tasks.web"),
               testing::AllOf(HasSubstr(AddressOfTask(0, "4")), HasSubstr(AddressOfTask(1, "4"))));
   // The tasks have no IPv6, so the node proxies the connection, and its IPv6 forwarding stays off.
-  EXPECT_TRUE(Hears(On(kClient), {"tcp6", Ip6(0), "8080"}, BothSee("[0-9.]+")));
+  EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp6", Ip6(0), "8080"}, BothTasksReport("[0-9.]+")));
   EXPECT_EQ(Shell(On(0), "sysctl -n net.ipv6.conf.all.forwarding"), "0\n");
 }
 
@@ -143,18 +148,18 @@ TEST_F(NetworksTest, EverythingWorksWithIpv6) {
   ExpectClientsAreSeen("tcp", "4");
   EXPECT_THAT(Shell(InTask(0), "getent hosts " + AddressOfTask(1, "6")), HasSubstr(" web."));
   for (const std::string& own : {Ip6(0), std::string("::1")}) {
-    EXPECT_TRUE(Hears(On(0), {"tcp6", own, "8080"}, BothSee(".*")));
+    EXPECT_TRUE(AnswersMatch(On(0), {"tcp6", own, "8080"}, BothTasksReport(".*")));
   }
   const Process outside(On(kClient) + Words{probe_, "serve"}, folder_ / "outside",
                         {{"NODE", "outside"}});
-  EXPECT_TRUE(Hears(InTask(1), {"tcp6", Ip6(kClient), "80"}, "outside " + Ip6(1) + "\n"));
+  EXPECT_TRUE(AnswersMatch(InTask(1), {"tcp6", Ip6(kClient), "80"}, "outside " + Ip6(1) + "\n"));
   EXPECT_EQ(Shell(On(0), "sysctl -n net.ipv6.conf.eth0.accept_ra"), "2\n");
 
   Node(0).GoodCtl({"service", "create", "--name", "single", "--image", "none", "--network", "back",
                    "--env", "NODE=single", "--constraint", "node.hostname==one", "--ports",
                    "a:80:9090", "--label", "swarm.publish-address=" + Ip6(0), "--args",
                    probe_ + ",serve"});
-  EXPECT_TRUE(Hears(On(kClient), {"tcp6", Ip6(0), "9090"}, "single " + Ip6(kClient) + "\n"));
+  EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp6", Ip6(0), "9090"}, "single " + Ip6(kClient) + "\n"));
   EXPECT_EQ(Ask(On(kClient), {"tcp4", Ip(0), "9090"}), "error: Connection refused\n");
 }
 
@@ -163,7 +168,8 @@ TEST_F(NetworksTest, NodesNeedNoIpv4) {
   for (int i = 0; i < 2; ++i) Shell(On(i), "ip -4 address flush dev eth0");
   ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
   ExpectClientsAreSeen("tcp", "6");
-  EXPECT_TRUE(Hears(InTask(0), {"tcp4", "web", "80"}, BothSee(AddressOfTask(0, "4"))));
+  EXPECT_TRUE(
+      AnswersMatch(InTask(0), {"tcp4", "web", "80"}, BothTasksReport(AddressOfTask(0, "4"))));
   EXPECT_THAT(Shell(InTask(0), "ip link show eth0"), HasSubstr("mtu 1430"));
 }
 
@@ -171,7 +177,7 @@ TEST_F(NetworksTest, NoNewConnectionFailsWhenANodeIsCutOff) {
   ASSERT_NO_FATAL_FAILURE(StartCluster({}));
   ExpectClientsAreSeen("tcp", "4");
   const Client by_udp(On(kClient) + Words{probe_, "keep", "udp4", Ip(0), "8080", "two"});
-  ASSERT_TRUE(by_udp.HearsAgain("two"));
+  ASSERT_TRUE(by_udp.AwaitNewAnswer("two"));
   const std::string task = AddressOfTask(0, "4");
 
   // Half of these connections go to the isolated node before anybody knows that it is gone.
@@ -180,7 +186,7 @@ TEST_F(NetworksTest, NoNewConnectionFailsWhenANodeIsCutOff) {
   EXPECT_EQ(Ask(On(kClient), {"tcp4", Ip(0), "8080"}), "one " + Ip(kClient) + "\n");
   EXPECT_TRUE(Eventually([&] { return by_name.heard() == "one " + task + "\n"; }))
       << by_name.heard();
-  EXPECT_TRUE(by_udp.HearsAgain("one"));
+  EXPECT_TRUE(by_udp.AwaitNewAnswer("one"));
 
   cluster_.lan().HealAll();
   ExpectClientsAreSeen("tcp", "4");
@@ -190,13 +196,15 @@ TEST_F(NetworksTest, NoNewConnectionFailsWhenANodeIsCutOff) {
 TEST_F(NetworksTest, ConnectionsOutliveAKilledSwarmdAndMayBeIdleForDays) {
   ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
   ExpectClientsAreSeen("tcp", "6");
-  // This client goes through the relay, whose connections linger at the port.
+  // This client goes through swarmd's IPv6 relay, whose connections still occupy the port after
+  // swarmd is killed.
   const Client relayed(On(1) + Words{probe_, "keep", "tcp6", "::1", "8080", "two"});
   const Client by_port(On(kClient) + Words{probe_, "keep", "tcp6", Ip6(1), "8080", "one"});
   const Client by_name(InTask(0) + Words{probe_, "keep", "tcp4", "web", "80", "two"});
-  ASSERT_TRUE(relayed.HearsAgain("two") && by_port.HearsAgain("one") && by_name.HearsAgain("two"));
-  // The number is the conntrack entry's timeout in seconds. IPVS, which Docker Engines use, has
-  // 900.
+  ASSERT_TRUE(relayed.AwaitNewAnswer("two") && by_port.AwaitNewAnswer("one") &&
+              by_name.AwaitNewAnswer("two"));
+  // The conntrack entry's timeout must have six digits, in seconds. For comparison, IPVS, which
+  // Docker Engines use, has a timeout of 900.
   EXPECT_TRUE(Eventually([&] {
     return std::regex_search(Shell(InTask(0), "conntrack -L"),
                              std::regex("\\d{6} ESTABLISHED src=10"));
@@ -206,10 +214,10 @@ TEST_F(NetworksTest, ConnectionsOutliveAKilledSwarmdAndMayBeIdleForDays) {
   Node(1).Kill();
   ASSERT_TRUE(Node(1).StartAsEntered());
   for (const char* family : {"4", "6"}) ExpectClientsAreSeen("tcp", family);
-  EXPECT_TRUE(Hears(On(1), {"tcp6", "::1", "8080"}, BothSee(".*")));
+  EXPECT_TRUE(AnswersMatch(On(1), {"tcp6", "::1", "8080"}, BothTasksReport(".*")));
   for (const char* family : {"4", "6"}) ExpectClientsAreSeen("udp", family);
-  EXPECT_TRUE(newcomers.HearsAgain("two"));
-  EXPECT_TRUE(by_port.HearsAgain("one") && by_name.HearsAgain("two"));
+  EXPECT_TRUE(newcomers.AwaitNewAnswer("two"));
+  EXPECT_TRUE(by_port.AwaitNewAnswer("one") && by_name.AwaitNewAnswer("two"));
   EXPECT_THAT(by_port.heard() + by_name.heard() + newcomers.heard(), Not(HasSubstr("error")));
   EXPECT_THAT(Node(1).log(), Not(HasSubstr("does not answer")));
 }
@@ -218,7 +226,7 @@ TEST_F(NetworksTest, TheOnlyTaskIsReachedWhileItsSwarmdIsDown) {
   ASSERT_NO_FATAL_FAILURE(
       StartCluster({}, kPorts + Words{"--constraint", "node.hostname==two"}, 1));
   const std::string answer = "two " + Ip(kClient) + "\n";
-  ASSERT_TRUE(Hears(On(kClient), {"tcp4", Ip(0), "8080"}, answer));
+  ASSERT_TRUE(AnswersMatch(On(kClient), {"tcp4", Ip(0), "8080"}, answer));
   Node(1).Kill();
   ASSERT_TRUE(ManagerLosesAMember());
   EXPECT_EQ(Ask(On(kClient), {"tcp4", Ip(0), "8080"}), answer);
@@ -235,10 +243,11 @@ TEST_F(NetworksTest, RunningTasksFollowANewAddressOfTheirNode) {
         "ip address del " + Ip(1) + "/24 dev eth0; ip address add 192.168.77.22/24 dev eth0");
   ASSERT_TRUE(ManagerLosesAMember());
   for (const std::string& node : {Ip(0), std::string("192.168.77.22")}) {
-    EXPECT_TRUE(Hears(On(kClient), {"tcp4", node, "8080"}, BothSee(Ip(kClient))));
+    EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp4", node, "8080"}, BothTasksReport(Ip(kClient))));
   }
-  EXPECT_TRUE(Hears(InTask(1), {"tcp4", "web", "80"}, BothSee(task)));
-  EXPECT_TRUE(Hears(InTask(0), {"tcp4", "web", "80"}, BothSee(AddressOfTask(0, "4"))));
+  EXPECT_TRUE(AnswersMatch(InTask(1), {"tcp4", "web", "80"}, BothTasksReport(task)));
+  EXPECT_TRUE(
+      AnswersMatch(InTask(0), {"tcp4", "web", "80"}, BothTasksReport(AddressOfTask(0, "4"))));
 }
 
 TEST_F(NetworksTest, HalfClosedConnectionsMayBeSilentForAnHour) {
@@ -261,8 +270,8 @@ TEST_F(NetworksTest, HalfClosedConnectionsMayBeSilentForAnHour) {
   EXPECT_TRUE(remembered(On(kClient), {Ip(0), "8081"}, On(0)));
 }
 
-// The task's record is larger than 64 KiB, and the ports are more than the node can keep sockets
-// for.
+// With so many ports, the task's gossip record exceeds 64 KiB, and the node has too few file
+// descriptors to reserve each port with a socket.
 TEST_F(NetworksTest, ThousandsOfPortsLeadToAnotherNode) {
   Words service = {"--constraint", "node.hostname==two", "--env", "NODE=many"};
   for (int port = 20'000; port < 24'000; ++port) {
@@ -278,9 +287,10 @@ TEST_F(NetworksTest, ThousandsOfPortsLeadToAnotherNode) {
   // So many ports take seconds of CPU time, which become minutes when other suites run too.
   EXPECT_TRUE(Eventually(
       [&] { return Ask(On(kClient), {"tcp4", Ip(0), "23999"}).starts_with("many "); }, 240s));
-  for (const char* way : {"tcp4", "udp4"}) {
+  for (const char* transport : {"tcp4", "udp4"}) {
     for (const char* port : {"20000", "23999"}) {
-      EXPECT_TRUE(Hears(On(kClient), {way, Ip(0), port}, "many " + Ip(kClient) + "\n"));
+      EXPECT_TRUE(
+          AnswersMatch(On(kClient), {transport, Ip(0), port}, "many " + Ip(kClient) + "\n"));
     }
   }
   EXPECT_THAT(Node(0).log(), HasSubstr("reserve only 1024 published ports"));
@@ -311,8 +321,8 @@ TEST_F(NetworksTest, NoRequestFailsWhileKeysAndPortsChange) {
   for (const std::string port : {"8081", "8082"}) {
     Node(0).GoodCtl({"service", "update", "web", "--publish-add", port + ":80", "--update-order",
                      "start-first", "--update-delay", "2s", "--wait"});
-    EXPECT_TRUE(Hears(On(kClient), {"tcp4", Ip(1), port}, BothSee(Ip(kClient))));
-    EXPECT_TRUE(client.HearsAgain("one") && client.HearsAgain("two"));
+    EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp4", Ip(1), port}, BothTasksReport(Ip(kClient))));
+    EXPECT_TRUE(client.AwaitNewAnswer("one") && client.AwaitNewAnswer("two"));
   }
   EXPECT_THAT(client.heard(), Not(HasSubstr("error")));
 }

@@ -11,7 +11,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// Debian's packages are for Debian's Python.
+// Use the system's Python, because only it finds Debian's python3-grpcio.
 constexpr const char* kPython = "/usr/bin/python3";
 
 class WatchClientTest : public testing::Test {
@@ -67,7 +67,7 @@ TEST_F(WatchClientTest, HearsOfChangesAndResumes) {
   EXPECT_THAT(resumed.out, HasSubstr("live\ncreate n1 " + std::to_string(version) + "\n"));
 }
 
-TEST_F(WatchClientTest, HearsWhatIsWrong) {
+TEST_F(WatchClientTest, ReceivesErrorsForInvalidRequests) {
   const Finished refused = Execute(Line({"1", "network", "id=a", "id_prefix=b"}));
   EXPECT_EQ(refused.out, "INVALID_ARGUMENT conflicting filters specified\n") << refused.err;
   const Finished early = Execute(Line({"1", "--from", "999999", "network"}));

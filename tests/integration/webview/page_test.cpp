@@ -1,4 +1,4 @@
-// The page of the plugin webview in Chromium, worked with the keyboard.
+// Tests the page of the plugin webview in Chromium, using only the keyboard.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -301,7 +301,7 @@ TEST_F(PageTest, ADeployerHasATerminalInItsOwnStackOnly) {
   Create("shop_web", "", {"--env", "WORD=own", "--label", "com.docker.stack.namespace=shop"});
   Create("bank_db", "", {"--label", "com.docker.stack.namespace=bank"});
   ASSERT_TRUE(Eventually([&] { return RunningTasks(manager, "bank_db") == 1; }, 60s));
-  // The policy lets this grant have processes.
+  // The admission policy allows the grant "trusted" to use the process executor.
   const std::string token = Grant("trusted", {"--role", "deployer", "--stack", "shop"});
   Browser& page = *browser_;
   page.Open(urls_["n1"]);
@@ -319,7 +319,7 @@ TEST_F(PageTest, ADeployerHasATerminalInItsOwnStackOnly) {
   EXPECT_TRUE(page.Shows("Not found", "h1"));
 }
 
-TEST_F(PageTest, OutputGoesOnWithANewLeaderAndALostMajorityIsABanner) {
+TEST_F(PageTest, LogsContinueWithANewLeaderAndALostMajorityShowsABanner) {
   for (const char* name : {"n1", "n2", "n3"}) Add(name);
   cluster_.MarkWorker(Add("n4", "worker"));
   ASSERT_TRUE(cluster_.AwaitManagers(3));

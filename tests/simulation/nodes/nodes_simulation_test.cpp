@@ -1,4 +1,5 @@
-// SWARM_SEED=N replays one seed, SWARM_RUNS=N runs as many, SWARM_SOAK=1 thousands.
+// Runs the scenario of recovery.h with many seeds. SWARM_SEED=N replays one seed, SWARM_RUNS=N runs
+// N seeds, and SWARM_SOAK=1 runs thousands.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -20,7 +21,7 @@ constexpr std::uint64_t kUsualRuns = 3;
 constexpr std::uint64_t kUsualRuns = 30;
 #endif
 
-TEST(NodesSimulationTest, EveryClusterComesBackWithoutAHand) {
+TEST(NodesSimulationTest, EveryClusterRecoversWithoutAnOperator) {
   const std::uint64_t only = FromEnvironment("SWARM_SEED", 0);
   const std::uint64_t first = only != 0 ? only : 1;
   const std::uint64_t count =

@@ -13,7 +13,7 @@
 namespace swarm::test {
 namespace {
 
-// For steps whose callers learn only whether they have worked.
+// Prints a failed command's errors, because the callers return only a bool.
 bool Succeeded(const Finished& finished) {
   if (finished.code != 0) std::cerr << finished.err;
   return finished.code == 0;
@@ -122,7 +122,7 @@ bool TestNode::Launch(const Words& flags) {
   return running();
 }
 
-bool TestNode::Found() {
+bool TestNode::CreateCluster() {
   if (!HasVersion()) return StartAsEntered();
   return (running() || Launch(entry_flags_)) && Succeeded(Ctl({"init"}));
 }
@@ -145,7 +145,7 @@ void TestNode::Kill() {
 }
 
 Finished TestNode::Docker(const Words& arguments) {
-  // The client is of the same release as the node's engine.
+  // Use the docker client of the same release as the node's engine.
   if (engine_ != nullptr) return engine_->DockerAt("unix://" + docker_socket(), arguments);
   return Execute(Words{"docker"} + arguments, DockerEnvironment());
 }
@@ -180,7 +180,7 @@ TestEngine::TestEngine(std::string name, DockerEngine& engine) : engine_(engine)
   ctl_flags_ = {"--timeout", "30s"};
 }
 
-bool TestEngine::Found() {
+bool TestEngine::CreateCluster() {
   return (running() || Start()) && Succeeded(Docker({"swarm", "init", "--advertise-addr",
                                                      engine_.ip(), "--listen-addr", address_}));
 }
