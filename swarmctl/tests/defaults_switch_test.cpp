@@ -24,7 +24,7 @@ class DefaultsSwitchTest : public CommandTest {
   }
   void FoundWith(int version) {
     pb::ListClustersResponse clusters;
-    defaults::SetFoundingDefaults(version, clusters.add_clusters());
+    defaults::SetInitialDefaults(version, clusters.add_clusters());
     Answer("ListClusters", clusters);
   }
   void SetNode(const std::string& role, const std::string& release) {

@@ -37,7 +37,7 @@ std::string Number(double value) {
   return out;
 }
 
-// Returns a round step size that reaches `most` in four to eight steps.
+// Returns a round step size that reaches `most` in at most seven steps.
 double StepFor(double most) {
   const double size = std::pow(10, std::floor(std::log10(most)));
   for (const double step : {0.2, 0.5, 1.0, 2.0}) {

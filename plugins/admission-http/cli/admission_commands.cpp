@@ -51,7 +51,7 @@ Payload ListStoredServers(const pb::ListResourcesResponse& stored) {
   swarmd::v1::ListAdmissionServersResponse out;
   for (const pb::Resource& resource : stored.resources()) {
     AdmissionServer& server = *out.add_servers() =
-        admission::Shown(admission::ServerOf(resource).settings);
+        admission::WithoutUrlSecrets(admission::ServerOf(resource).settings);
     server.set_state("failing");
     server.set_last_error(admission::kLeaderDoesNotAsk);
   }

@@ -118,7 +118,7 @@ Status AdmissionHttp::Add(const CallContext& call, const swarmd::v1::AdmissionSe
   SetTimestamp(context_.runtime().clock().Now(), server.mutable_created_at());
   return WriteAndAnswer(
       [id = NewId(*random_), server](Transaction& tx) { return CreateServer(tx, id, server); },
-      admission::Shown(server), reply);
+      admission::WithoutUrlSecrets(server), reply);
 }
 
 Status AdmissionHttp::Remove(const CallContext& /*call*/,
@@ -150,8 +150,8 @@ Status AdmissionHttp::List(const CallContext& /*call*/,
   swarmd::v1::ListAdmissionServersResponse response;
   for (const admission::Server& server : admission::StoredServers(*store_.Read())) {
     const auto queue = queues_.find(server.key);
-    swarmd::v1::AdmissionServer& shown = *response.add_servers() =
-        admission::Shown(queue == queues_.end() ? server.settings : queue->second->server());
+    swarmd::v1::AdmissionServer& shown = *response.add_servers() = admission::WithoutUrlSecrets(
+        queue == queues_.end() ? server.settings : queue->second->server());
     if (shown.state().empty()) shown.set_state("untried");
   }
   reply(Payload::Of(std::move(response)));

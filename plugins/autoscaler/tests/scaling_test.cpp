@@ -221,7 +221,7 @@ TEST_F(AutoscalerTest, AdmissionOverridesTheLabelsAndIsRetriedOnceAMinute) {
   };
   set_least("6");
   EXPECT_EQ(ReplicasAfter(1min), 6U) << "before defaults 3, a refusal is only a warning";
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
+  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   set_least("20");
   EXPECT_EQ(ReplicasAfter(10min), 6U);
   EXPECT_GE(rule.asked, 5);

@@ -48,7 +48,7 @@ pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& 
     cluster.set_subnetsize(pools.subnet_size);
   }
   FillSpec(*cluster.mutable_spec(), node);
-  defaults::SetFoundingDefaults(config_version, &cluster);
+  defaults::SetInitialDefaults(config_version, &cluster);
   for (const pb::ExternalCA& authority : external) {
     *cluster.mutable_spec()->mutable_ca_config()->add_external_cas() = authority;
   }

@@ -235,7 +235,7 @@ Payload Hub::SessionMessage(const NodeRecord& record) const {
   if (record.node) {
     *message.mutable_node() = *record.node;
     defaults::SetDefaults(defaults_, message.mutable_node());
-    network_report::TellEncryptionSetting(encrypts_, message.mutable_node());
+    network_report::SetEncryptionSetting(encrypts_, message.mutable_node());
     if (!given_up_.label().empty() && slots::IsSilenceReversible(defaults_)) {
       auto& engine = *message.mutable_node()->mutable_description()->mutable_engine();
       (*engine.mutable_labels())[slots::kGivenUpLabel] = given_up_.label();

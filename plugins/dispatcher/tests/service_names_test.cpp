@@ -13,7 +13,7 @@ class ServiceNamesTest : public conformance::AssignmentsFixture {
 
   void UseDefaults3() {
     pb::Cluster cluster = DefaultCluster();
-    defaults::SetFoundingDefaults(3, &cluster);
+    defaults::SetInitialDefaults(3, &cluster);
     rig.Put(cluster);
   }
   static pb::Annotations InStack(const std::string& name) {

@@ -44,7 +44,7 @@ TEST(SessionTest, ANodeHearsOfTheClustersDefaultsAtOnceAndNoLabelSetsThem) {
     return defaults::DefaultsOf(rig.sessions[id]->messages.back()->node());
   };
   EXPECT_EQ(told("n1"), 1);
-  rig.Edit<pb::Cluster>("cluster", [](auto& c) { defaults::SetFoundingDefaults(3, &c); });
+  rig.Edit<pb::Cluster>("cluster", [](auto& c) { defaults::SetInitialDefaults(3, &c); });
   EXPECT_EQ(told("n1"), 3);
   rig.Connect("n2");
   EXPECT_EQ(told("n2"), 3);

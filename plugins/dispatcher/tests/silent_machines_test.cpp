@@ -30,7 +30,7 @@ class SilentMachinesTest : public testing::Test {
     return plugin;
   }
   void Start(int defaults = 3) {
-    defaults::SetFoundingDefaults(defaults, &cluster_);
+    defaults::SetInitialDefaults(defaults, &cluster_);
     rig_.Put(cluster_);
     rig_.Start();
     for (const std::string id : {"1", "2", "3", "4"}) Connect(id);

@@ -52,7 +52,7 @@ Status SetUpContainerNetwork(const pb::Task& task, const supervisor::NodeRules& 
     if (task.spec().container().hostname().empty() && uname(&machine) == 0) {
       out->plan.hostname = machine.nodename;
     }
-    return supervisor::SetUpHostPorts(task, &out->manners);
+    return supervisor::SetUpHostPorts(task, &out->run_settings);
   }
   if (rules.networks != nullptr) {
     if (const Status all = supervisor::CheckAllCarried(*rules.networks, task); !all.ok()) {

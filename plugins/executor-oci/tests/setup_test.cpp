@@ -47,13 +47,13 @@ TEST_F(ContainerSetupTest, TheServiceCanTurnOffTheImagesHealthCheck) {
   image.healthcheck.emplace().add_test("CMD");
   image.healthcheck->add_test("check");
   image.stop_signal = "SIGRTMIN+3";
-  const auto manners = [&] {
-    return SetUpContainer(WithImageDefaults(task_, image), rules_)->manners;
+  const auto run_settings = [&] {
+    return SetUpContainer(WithImageDefaults(task_, image), rules_)->run_settings;
   };
-  EXPECT_TRUE(manners().health);
-  EXPECT_EQ(manners().stop_signal, 37);
+  EXPECT_TRUE(run_settings().health);
+  EXPECT_EQ(run_settings().stop_signal, 37);
   container().mutable_healthcheck()->add_test("NONE");
-  EXPECT_FALSE(manners().health);
+  EXPECT_FALSE(run_settings().health);
 }
 
 TEST_F(ContainerSetupTest, RefusesWithTheReason) {

@@ -53,7 +53,7 @@ Status SetUpNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* out
       out->plan.notes.emplace_back(
           "not applied: hosts and DNS settings, because this process uses the machine's network");
     }
-    return SetUpHostPorts(task, &out->manners);
+    return SetUpHostPorts(task, &out->run_settings);
   }
   if (rules.networks == nullptr) {
     return {Code::kFailedPrecondition,

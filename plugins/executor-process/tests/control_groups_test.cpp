@@ -179,7 +179,7 @@ TEST_F(ControlGroupsTest, GroupsWithoutProcessesAreFoundWhoeverMadeThem) {
   Put(mount + "/swarmd/a.1/cgroup.procs", "");
   Put(mount + "/swarmd/b.2/cgroup.procs", "");
   Put(mount + "/swarmd/c.2/cgroup.procs", "7\n");
-  auto found = ControlGroups::Detect(mountinfo_, "swarmd").Deserted();
+  auto found = ControlGroups::Detect(mountinfo_, "swarmd").EmptyTaskGroups();
   std::sort(found.begin(), found.end());
   EXPECT_EQ(found, (std::vector<std::string>{mount + "/swarmd/a.1", mount + "/swarmd/b.2"}));
 }

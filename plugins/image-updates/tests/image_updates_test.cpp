@@ -216,7 +216,7 @@ TEST_F(ImageUpdatesTest, ARefusedUpdateIsRecordedOnceAndMadeWhenTheRuleAllowsIt)
     Status Check(const ServiceRequest& /*request*/) noexcept override { return verdict; }
     Status verdict = {Code::kPermissionDenied, "it is not signed"};
   } rule;
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
+  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   world_.context().Provide<Admission>(Admission::kRole, rule);
   tags_.digests["app/manifests/v1"] = Digest('b');
   AddService("web", "h.example/app:v1@" + Digest('a'));

@@ -51,7 +51,7 @@ Result<std::string> RunCredentialHelper(const std::string& program, const std::s
   }
   const std::string answer = base::ReadMemoryFile(out, kLongestHelperAnswer);
   if (*status == 0) return services::LoginFromHelper(answer, address);
-  auto said = services::ComplaintOfHelper(answer, base::ReadMemoryFile(err, kLongestHelperError));
+  auto said = services::HelperErrorText(answer, base::ReadMemoryFile(err, kLongestHelperError));
   if (!said) return std::string();
   std::ranges::replace_if(*said, [](unsigned char c) { return c < ' ' || c > '~'; }, ' ');
   return Status(Code::kFailedPrecondition,

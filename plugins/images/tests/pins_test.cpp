@@ -41,7 +41,7 @@ class KeeperLogic final : public ComponentLogic {
 class PinsTest : public testing::Test {
  protected:
   PinsTest() {
-    world_.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
+    world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
     world_.AddService("web", 1, [](pb::Service& service) {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
       labels[access::kStackLabel] = "shop";

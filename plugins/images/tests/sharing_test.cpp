@@ -546,7 +546,7 @@ TEST(ImageFormTest, MalformedReportsAreRefused) {
 }
 
 TEST_F(SharingTest, AWorkerGetsThePinnedImageOfItsTaskAndNoDigestThatItNamesItself) {
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
+  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   Lead();
   TestNode& manager = AddNode("m1");
   TestNode& worker = AddNode("w1");

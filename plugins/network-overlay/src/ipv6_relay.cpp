@@ -184,7 +184,7 @@ class Ipv6Relay::Core : public std::enable_shared_from_this<Core> {
     auto connection = std::make_shared<Relayed>(std::move(client), [this](Relayed* ended) {
       connections_.erase(ended->shared_from_this());
     });
-    if (limit_.HasItsShare(host)) {
+    if (limit_.IsAtHostLimit(host)) {
       limit_.LogRefusal(host,
                         "the connection limit is reached, and this host has the most connections");
       return connection->Close();

@@ -129,7 +129,7 @@ void SavedTasks::SaveNode(const pb::Node& node, bool encrypts_all) {
   kept.mutable_status()->set_addr(node.status().addr());
   *kept.mutable_attachments() = node.attachments();
   defaults::SetDefaults(defaults::DefaultsOf(node), &kept);
-  if (encrypts_all) network_report::TellEncryptionSetting(true, &kept);
+  if (encrypts_all) network_report::SetEncryptionSetting(true, &kept);
   (void)Write(kNodeFile, kept.SerializeAsString());
 }
 

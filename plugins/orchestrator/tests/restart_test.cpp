@@ -198,7 +198,7 @@ TEST_F(RestartTest, WhenItsNodeIsLostNobodyWaitsForTheOldTask) {
 }
 
 TEST_F(RestartTest, WithVersion3TheTimeUntilANodeIsDownCountsTowardsTheDelay) {
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
+  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   world_.AddNode("n1");
   Make([](pb::RestartPolicy& policy) { policy.mutable_delay()->set_seconds(7); });
   world_.EditTask(Only()->id, [](Task& task) {

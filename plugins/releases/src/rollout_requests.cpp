@@ -168,7 +168,7 @@ void Rollouts::Start(Entry& entry, api::StoredRollout record) {
   api::BeginReleaseRequest begin;
   begin.set_client(request.client());
   begin.set_target(request.target());
-  rollout::AnnounceWrites(plan, &begin);
+  rollout::ListPlannedWrites(plan, &begin);
   const access::Caller caller{static_cast<access::Caller::Kind>(record.caller().kind()),
                               record.caller().name()};
   const bool is_retry =

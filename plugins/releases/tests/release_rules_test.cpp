@@ -117,7 +117,7 @@ class ReleaseRulesTest : public testing::Test {
       output_ += text + "\n";
     api::BeginReleaseRequest request;
     request.set_target(target);
-    rollout::AnnounceWrites(plan, &request);
+    rollout::ListPlannedWrites(plan, &request);
     recorder_->Begin(request, "", Now());
     if (target == 0) recorder_->NoteMigrationNeeds(rollout::DirectNeedsOf(plan));
     plan_ = plan;

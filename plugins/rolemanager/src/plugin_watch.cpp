@@ -40,7 +40,7 @@ void PluginWatch::Compare() {
   if (logged_.empty()) return context_.logger().Info("The managers' plugins no longer differ");
   context_.logger().Warn(
       "The managers' plugins differ",
-      {{"differences", base::Join(logged_, ". ")}, {"hint", plugin_list::kWhyEqual}});
+      {{"differences", base::Join(logged_, ". ")}, {"hint", plugin_list::kEqualPluginsAdvice}});
 }
 
 }  // namespace swarm::rolemanager

@@ -117,7 +117,7 @@ TEST(AdmittedRunsTest, ARefusedRunIsSkippedAndTheNextOneIsTried) {
     int asked = 0;
   } rule;
   SchedulesWorld world;
-  world.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
+  world.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   world.context().Provide<Admission>(Admission::kRole, rule);
   world.Lead();
   world.AddRestarted("web", {{"", world.DailyIn(1h)}});

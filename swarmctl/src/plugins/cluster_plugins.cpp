@@ -160,7 +160,7 @@ void ShowClusterPlugins(Invocation& run, Form form, pb::ListNodesResponse found)
   if (differences.empty()) return;
   run.Warn("the managers' plugins differ");
   for (const std::string& difference : differences) run.err += "  " + OneLine(difference) + "\n";
-  run.err += std::string(plugin_list::kWhyEqual) + ".\n";
+  run.err += std::string(plugin_list::kEqualPluginsAdvice) + ".\n";
 }
 
 }  // namespace swarm::ctl

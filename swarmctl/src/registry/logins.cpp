@@ -26,7 +26,7 @@ Result<std::string> AskHelper(Invocation& run, const std::string& helper,
   const ProgramOutput answer = CaptureProgram(
       run, {.command = {helper, "get"}, .input = address, .timeout = kHelperTimeout});
   if (answer.status.ok()) return services::LoginFromHelper(answer.out, address);
-  const auto complaint = services::ComplaintOfHelper(answer.out, answer.err);
+  const auto complaint = services::HelperErrorText(answer.out, answer.err);
   if (!complaint) return std::string();
   const std::string said = Shortened(OneLine(*complaint), 300);
   return Status(answer.status.code(), answer.status.message() + (said.empty() ? "" : ": " + said));

@@ -167,7 +167,7 @@ Result<bool> ReleaseRun::Drive(const swarmd::v1::ReleasePlan& plan) {
     request.set_stack(stack_);
     request.set_client(UserAtHost());
     request.set_target(target_);
-    rollout::AnnounceWrites(plan, &request);
+    rollout::ListPlannedWrites(plan, &request);
     const auto begun = run_.client.CallService<swarmd::v1::BeginReleaseResponse>(
         ReleasesMethod("BeginRelease"), request);
     if (IsUnanswered(begun.status())) return begun.status();

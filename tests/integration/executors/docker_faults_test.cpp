@@ -53,7 +53,6 @@ class DockerFaultsTest : public ::testing::Test {
 TEST_F(DockerFaultsTest, TasksThatOutliveTheirEnginesRestartAreKept) {
   ASSERT_NO_FATAL_FAILURE(StartNodeAndService({"--live-restore"}));
   const auto containers = RunningContainers(node_->engine(), "web");
-  const auto tasks = RunningTasks();
   for (const bool crash : {true, false}) {
     crash ? node_->engine().Kill() : node_->engine().Stop();
     // While the engine is away no task fails, and changes made meanwhile are applied afterwards.

@@ -31,7 +31,7 @@ class HandoverCluster {
  public:
   // The leader changes before the first report if `change` is 1, after it if 2, and so on.
   HandoverCluster(int defaults, int change) : leader_change_at_(change) {
-    world.AddCluster([defaults](pb::Cluster& c) { defaults::SetFoundingDefaults(defaults, &c); });
+    world.AddCluster([defaults](pb::Cluster& c) { defaults::SetInitialDefaults(defaults, &c); });
     AddNode("n1");
     StartComponents(world);
   }

@@ -28,7 +28,7 @@ RandomWorld::RandomWorld(std::uint64_t seed)
       trace_(world_.store(), *loop_, world_.runtime().clock()) {
   world_.DoNotSettle();
   world_.AddCluster([this, seed](pb::Cluster& cluster) {
-    if (seed % 2 == 0) defaults::SetFoundingDefaults(3, &cluster);
+    if (seed % 2 == 0) defaults::SetInitialDefaults(3, &cluster);
     cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(
         static_cast<std::int64_t>(1 + Draw(3)));
   });

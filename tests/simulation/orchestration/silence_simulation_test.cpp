@@ -41,7 +41,7 @@ class SilenceWorld : public fakes::World {
   explicit SilenceWorld(std::uint64_t seed = 1) : World(seed) {
     DoNotSettle();
     AddCluster([](pb::Cluster& cluster) {
-      defaults::SetFoundingDefaults(3, &cluster);
+      defaults::SetInitialDefaults(3, &cluster);
       cluster.mutable_spec()->mutable_annotations()->mutable_labels()->erase("swarm.version");
       cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(5);
     });

@@ -43,7 +43,7 @@ class Shop {
 
   explicit Shop(const Options& options) {
     world.AddCluster([&](pb::Cluster& cluster) {
-      defaults::SetFoundingDefaults(options.defaults, &cluster);
+      defaults::SetInitialDefaults(options.defaults, &cluster);
       cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(5);
     });
     for (const char* id : {"n1", "n2", "n3"}) world.AddNode(id);

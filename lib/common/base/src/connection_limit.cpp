@@ -92,7 +92,7 @@ ConnectionLimit::Ticket ConnectionLimit::Add(const std::string& host, Function<v
   return {state_.get(), [state = state_, host, number](void*) { state->Remove(host, number); }};
 }
 
-bool ConnectionLimit::HasItsShare(const std::string& host) const {
+bool ConnectionLimit::IsAtHostLimit(const std::string& host) const {
   if (state_->count < state_->most) return false;
   const auto own = state_->hosts.find(host);
   return own != state_->hosts.end() && own->second.size() == state_->BusiestHost()->second.size();

@@ -37,8 +37,8 @@ class ConnectionLimitTest : public ::testing::Test, public Clock {
 
 TEST_F(ConnectionLimitTest, ClosesTheOldestConnectionOfTheBusiestHost) {
   for (const char* name : {"a1", "b1", "b2"}) Connect(name);
-  EXPECT_TRUE(limit_.HasItsShare("b"));
-  EXPECT_FALSE(limit_.HasItsShare("a"));
+  EXPECT_TRUE(limit_.IsAtHostLimit("b"));
+  EXPECT_FALSE(limit_.IsAtHostLimit("a"));
   for (const char* name : {"b3", "c1"}) Connect(name);
   EXPECT_THAT(closed_, ElementsAre("b1", "b2"));
   EXPECT_THAT(log_.str(), ::testing::HasSubstr("the limit of 3 connections is reached"));
@@ -52,7 +52,7 @@ TEST_F(ConnectionLimitTest, ATieClosesTheOldestConnection) {
 TEST_F(ConnectionLimitTest, AConnectionCountsOnlyWithItsTicket) {
   for (const char* name : {"a1", "a2", "a3"}) Connect(name);
   tickets_.erase("a1");
-  EXPECT_FALSE(limit_.HasItsShare("a"));
+  EXPECT_FALSE(limit_.IsAtHostLimit("a"));
   for (const char* name : {"a4", "a5"}) Connect(name);
   tickets_.erase("a2");  // this does not free a second slot
   Connect("a6");

@@ -53,7 +53,7 @@ int DefaultsOf(const Reader& store) { return DefaultsOf(ClusterIn(store).get());
 
 int DefaultsOf(const pb::Node& node) { return DefaultsIn(node.description().engine().labels()); }
 
-void SetFoundingDefaults(int version, pb::Cluster* cluster) {
+void SetInitialDefaults(int version, pb::Cluster* cluster) {
   Labels& labels = *cluster->mutable_spec()->mutable_annotations()->mutable_labels();
   if (version >= 2) labels[std::string(kConfigVersionLabel)] = "2";
   if (version >= 3) labels[std::string(kDefaultsLabel)] = std::to_string(version);

@@ -49,7 +49,7 @@ std::optional<bool> EncryptionSetting(const pb::Node& node) {
   return SettingIn(node.description().engine().labels());
 }
 
-void TellEncryptionSetting(std::optional<bool> setting, pb::Node* node) {
+void SetEncryptionSetting(std::optional<bool> setting, pb::Node* node) {
   // A node may encrypt although the setting is absent, if an older backup was restored. Such a node
   // must be told to stop.
   if (!setting && ValueIn(node->description().engine().labels(), kEncryptionLabel) != kEncryptionOn)

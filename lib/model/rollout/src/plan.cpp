@@ -133,7 +133,7 @@ bool ChangesService(const api::ReleasePlan::Step& step) {
   return step.action() != api::ReleasePlan::NONE && step.action() != api::ReleasePlan::RERUN;
 }
 
-void AnnounceWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request) {
+void ListPlannedWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request) {
   request->clear_to_write();
   request->clear_to_remove();
   *request->mutable_ignored() = plan.spared();

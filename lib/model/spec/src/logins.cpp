@@ -78,7 +78,7 @@ Result<std::string> LoginFromHelper(std::string_view answer, const std::string& 
   return login.empty() ? std::string() : EncodeLogin(login, address);
 }
 
-std::optional<std::string> ComplaintOfHelper(std::string_view out, std::string_view err) {
+std::optional<std::string> HelperErrorText(std::string_view out, std::string_view err) {
   // Helpers print errors on standard output, and print this text for a missing login.
   out = base::Trim(out);
   if (out == "credentials not found in native keychain") return std::nullopt;

@@ -42,7 +42,7 @@ const std::string& NameInStack(const pb::Annotations& annotations) {
   return is_version ? found->second : name;
 }
 
-std::size_t ClaimToName(const pb::Annotations& annotations) {
+std::size_t RankForName(const pb::Annotations& annotations) {
   const auto stack = annotations.labels().find("com.docker.stack.namespace");
   const bool in_stack =
       stack != annotations.labels().end() && annotations.name().starts_with(stack->second + "_");
@@ -52,7 +52,7 @@ std::size_t ClaimToName(const pb::Annotations& annotations) {
 template <class Object>
 std::vector<Object> CurrentVersions(const std::vector<Object>& all) {
   const auto rank = [](const Object& object) {
-    return std::pair(ClaimToName(object.spec().annotations()), DeployedAt(object));
+    return std::pair(RankForName(object.spec().annotations()), DeployedAt(object));
   };
   std::map<std::string, const Object*> newest;
   for (const Object& object : all) {
@@ -73,11 +73,11 @@ std::vector<VersionWrite<Object>> WritesToDeploy(const std::vector<Object>& all,
   const std::string& name = wanted.annotations().name();
   // Earlier releases of swarmctl named a version after its content, and some set no labels.
   const std::string earlier_name = NameOfVersion(name, wanted.data());
-  // Ignore objects with a lower ClaimToName. Their owner could have forged a timestamp that no
+  // Ignore objects with a lower RankForName. Their owner could have forged a timestamp that no
   // deployment can exceed.
   const auto is_version = [&](const Object& object) {
     return NameInStack(object) == name &&
-           ClaimToName(object.spec().annotations()) >= ClaimToName(wanted.annotations());
+           RankForName(object.spec().annotations()) >= RankForName(wanted.annotations());
   };
   std::vector<const Object*> versions;
   std::set<std::string> ids;

@@ -259,7 +259,7 @@ std::vector<std::string> ControlGroups::Names(std::string_view suffix) const {
   return out;
 }
 
-std::vector<std::string> ControlGroups::Deserted() const {
+std::vector<std::string> ControlGroups::EmptyTaskGroups() const {
   std::vector<std::string> out;
   for (const std::string& parent : Folders()) {
     const std::unique_ptr<DIR, int (*)(DIR*)> open(opendir(parent.c_str()), &closedir);

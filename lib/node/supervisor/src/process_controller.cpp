@@ -62,7 +62,7 @@ ProcessController::ProcessController(std::shared_ptr<ProcessCore> core, std::str
 ProcessController::~ProcessController() { core_->Unclaim(task_id_); }
 
 void ProcessController::Take(TaskSetup setup) {
-  run_settings_ = std::move(setup.manners);
+  run_settings_ = std::move(setup.run_settings);
   start_data_ = std::make_unique<StartData>(
       StartData{EncodePlan(setup.plan), std::move(setup.sources), std::move(setup.named_volumes),
                 std::move(setup.folders)});

@@ -170,7 +170,7 @@ void ProcessCore::KillGroupsWithoutFolder() {
 // Removes the empty cgroups of executors that were killed and whose state folder is gone. No other
 // process would remove them.
 void ProcessCore::RemoveDesertedGroups() {
-  deserted_groups_ = loop_->After(kEmptyGroupGrace, [folders = rules_.groups.Deserted()] {
+  deserted_groups_ = loop_->After(kEmptyGroupGrace, [folders = rules_.groups.EmptyTaskGroups()] {
     // rmdir fails for a cgroup that has gained a process meanwhile.
     for (const std::string& folder : folders) (void)rmdir(folder.c_str());
   });

@@ -121,13 +121,13 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   SWARM_RETURN_IF_ERROR(SetUpMounts(task, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpFiles(container, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan));
-  SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->manners));
-  out->manners.may_start_unhealthy = reasons::MayStartUnhealthy(task.service_annotations());
-  out->manners.may_complete = jobs::MayComplete(task.service_annotations());
-  out->manners.one_off = jobs::IsOneOff(task);
-  out->manners.terminal = container.tty();
-  out->manners.health = !plan.health.command.empty();
-  out->manners.memory_limit = task.spec().resources().limits().memory_bytes();
+  SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->run_settings));
+  out->run_settings.may_start_unhealthy = reasons::MayStartUnhealthy(task.service_annotations());
+  out->run_settings.may_complete = jobs::MayComplete(task.service_annotations());
+  out->run_settings.one_off = jobs::IsOneOff(task);
+  out->run_settings.terminal = container.tty();
+  out->run_settings.health = !plan.health.command.empty();
+  out->run_settings.memory_limit = task.spec().resources().limits().memory_bytes();
   return Status::Ok();
 }
 

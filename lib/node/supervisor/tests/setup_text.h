@@ -18,8 +18,8 @@ inline NodeRules RulesOfRoot(const std::string& folder) {
 }
 
 inline std::string SetupText(const TaskSetup& setup) {
-  std::string out = EncodePlan(setup.plan) + " " + std::to_string(setup.manners.stop_signal) + " " +
-                    std::to_string(setup.manners.grace.count());
+  std::string out = EncodePlan(setup.plan) + " " + std::to_string(setup.run_settings.stop_signal) +
+                    " " + std::to_string(setup.run_settings.grace.count());
   for (const TaskSetup::Source& source : setup.sources) out.append(" ").append(source.id);
   for (const NodeVolume& volume : setup.named_volumes) {
     for (const auto& [key, value] : volumes::LabelsWithSlot(volume)) out.append(key).append(value);

@@ -30,7 +30,7 @@ std::vector<Server> StoredServers(const Reader& store) {
   return out;
 }
 
-swarmd::v1::AdmissionServer Shown(swarmd::v1::AdmissionServer settings) {
+swarmd::v1::AdmissionServer WithoutUrlSecrets(swarmd::v1::AdmissionServer settings) {
   std::string& url = *settings.mutable_url();
   url.resize(std::min(url.size(), url.find_first_of("?#")));
   const std::size_t scheme = url.find("://");

@@ -117,7 +117,7 @@ TEST_F(ReviewTest, ALeaderWithoutThePluginAdmitsNothing) {
 TEST(AdmissionServersTest, AShownUrlHasNoLoginAndNoQuery) {
   AdmissionServer server;
   server.set_url("https://me:pass@host:1/a@b?token=x");
-  EXPECT_EQ(Shown(server).url(), "https://host:1/a@b");
+  EXPECT_EQ(WithoutUrlSecrets(server).url(), "https://host:1/a@b");
 }
 
 TEST(AdmissionWarningsTest, AreAppendedToAResponseAndReadBack) {

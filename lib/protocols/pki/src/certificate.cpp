@@ -84,10 +84,6 @@ bool Certificate::HasStrongSignature() const {
   }
 }
 
-bool Certificate::operator==(const Certificate& other) const {
-  return X509_cmp(certificate_.get(), other.certificate_.get()) == 0;
-}
-
 Result<std::vector<Certificate>> ParseCertificates(std::string_view pem) {
   const PemText text = DecodePem(pem);
   std::vector<Certificate> out;

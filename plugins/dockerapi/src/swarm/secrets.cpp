@@ -171,8 +171,8 @@ AsyncResponse UpdatePayload(Api& api, const Call& call) {
   const bool deployed = spec.annotations().labels().contains("com.docker.stack.namespace") &&
                         !spec.data().empty() && stored->meta().version().index() == version &&
                         spec.annotations().name() == services::NameInStack(*stored) &&
-                        services::ClaimToName(spec.annotations()) >=
-                            services::ClaimToName(stored->spec().annotations());
+                        services::RankForName(spec.annotations()) >=
+                            services::RankForName(stored->spec().annotations());
   if (deployed) {
     SWARM_CO_RETURN_IF_ERROR(co_await DeployVersion<Kind>(api, spec));
   } else {

@@ -28,7 +28,7 @@ class ConnectionLimit {
   [[nodiscard]] Ticket Add(const std::string& host, Function<void()> close);
   // Returns whether a further connection of this host would replace one of the host's own
   // connections.
-  bool HasItsShare(const std::string& host) const;
+  bool IsAtHostLimit(const std::string& host) const;
 
   // These two functions log at most ten lines in ten seconds, and no line twice in that period. The
   // next line says how many were suppressed.

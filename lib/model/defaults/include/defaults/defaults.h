@@ -25,7 +25,7 @@ int DefaultsOf(const pb::Node& node);
 
 // Sets the version labels of a new cluster. `version` comes from the YAML file of the manager that
 // creates it.
-void SetFoundingDefaults(int version, pb::Cluster* cluster);
+void SetInitialDefaults(int version, pb::Cluster* cluster);
 // Writes the defaults into the copy of a node that its agent gets. That copy is never stored.
 void SetDefaults(int defaults, pb::Node* node);
 

@@ -27,7 +27,7 @@ std::optional<bool> EncryptionSetting(const pb::ClusterSpec& spec);
 // current behaviour.
 std::optional<bool> EncryptionSetting(const pb::Node& node);
 // Writes the cluster's setting into the copy of a node that its agent gets.
-void TellEncryptionSetting(std::optional<bool> setting, pb::Node* node);
+void SetEncryptionSetting(std::optional<bool> setting, pb::Node* node);
 
 // Fails with the reason if the node must not be part of a cluster that encrypts.
 Status CheckCanEncrypt(const pb::NodeDescription& description, bool is_manager);

@@ -45,7 +45,7 @@ const std::string& NameOf(const docker::swarmkit::v1::Node& node);
 std::vector<std::string> DifferencesOfManagers(
     const std::vector<const docker::swarmkit::v1::Node*>& nodes);
 // The advice that accompanies these differences.
-inline constexpr char kWhyEqual[] =
+inline constexpr char kEqualPluginsAdvice[] =
     "Any manager can lead, so give all of them the same version of swarmd and the same `plugins`, "
     "apart from executors and networks";
 

@@ -85,6 +85,6 @@ api::ReleasePlan MessageOf(const ServicePlan& plan);
 bool ChangesService(const api::ReleasePlan::Step& step);
 // Lists in `request` the services that the plan writes, removes and ignores. The leader uses the
 // lists to attribute later writes to this release.
-void AnnounceWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request);
+void ListPlannedWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request);
 
 }  // namespace swarm::rollout

@@ -31,7 +31,7 @@ std::string LoginAddressOf(const std::string& registry);
 Result<std::string> LoginFromHelper(std::string_view answer, const std::string& address);
 // Returns the part of a failed helper's output that is safe to quote. Returns nothing if the helper
 // merely has no login.
-std::optional<std::string> ComplaintOfHelper(std::string_view out, std::string_view err);
+std::optional<std::string> HelperErrorText(std::string_view out, std::string_view err);
 // Encodes the login as a service stores it. `address` comes from LoginAddressOf.
 std::string EncodeLogin(const registry::Login& login, const std::string& address);
 

@@ -39,7 +39,7 @@ const std::string& NameInStack(const Object& object) {
 // Ranks objects that have the same NameInStack: only those with the highest claim are versions of
 // that name. A deployer can only create names that begin with its stack. So a longer stack name
 // outranks a shorter one, and a name that only an administrator can create outranks both.
-std::size_t ClaimToName(const docker::swarmkit::v1::Annotations& annotations);
+std::size_t RankForName(const docker::swarmkit::v1::Annotations& annotations);
 
 // Returns the current version of each name, with the version suffix removed from its name.
 template <class Object>

@@ -42,7 +42,7 @@ class ControlGroups {
   std::vector<std::string> Names(std::string_view suffix) const;
   // Returns the tasks' cgroups that hold no process, including those of other executors with the
   // same parent.
-  std::vector<std::string> Deserted() const;
+  std::vector<std::string> EmptyTaskGroups() const;
   // Removes the v1 parent cgroups in which no task is left.
   void RemoveParents() const;
   // Returns a text such as "memory (v1), pids (v2)", or the reason why no cgroups are usable.

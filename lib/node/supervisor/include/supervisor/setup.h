@@ -70,7 +70,7 @@ struct TaskSetup {
   std::vector<Source> sources;
   std::vector<NodeVolume> named_volumes;  // the volumes that outlive the task
   std::vector<volumes::BindFolder> folders;
-  TaskRunSettings manners;
+  TaskRunSettings run_settings;
   // The task if it gets its own network, and otherwise null.
   std::shared_ptr<const pb::Task> networked;
 };

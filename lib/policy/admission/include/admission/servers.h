@@ -33,7 +33,7 @@ Server ServerOf(const pb::Resource& resource);
 std::vector<Server> StoredServers(const Reader& store);
 
 // Returns the settings without the parts of the URL that may be secret.
-swarmd::v1::AdmissionServer Shown(swarmd::v1::AdmissionServer settings);
+swarmd::v1::AdmissionServer WithoutUrlSecrets(swarmd::v1::AdmissionServer settings);
 Status NoSuchServer(const std::string& name);
 
 // Applies the failure policy of a server that cannot judge a service. Returns an error, or returns

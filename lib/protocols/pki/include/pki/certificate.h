@@ -43,7 +43,6 @@ class Certificate {
   bool IsCa() const;
   // Signed with SHA-256, 384 or 512 by RSA or ECDSA.
   bool HasStrongSignature() const;
-  bool operator==(const Certificate& other) const;
 
   x509_st* native() const { return certificate_.get(); }
 
