@@ -104,7 +104,7 @@ FlagSpec BackupTimeFlag() {
 Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run) {
   std::string text = Trim(run.flags.String("at"));
   if (text.ends_with(" UTC")) text.resize(text.size() - 4);
-  // A day or a minute means its last second.
+  // A date without a time means the last second of that day, and likewise for a minute.
   constexpr std::string_view kEnd = "0000-00-00T23:59:59Z";
   if (text.size() >= 10 && text[4] == '-') {
     text += kEnd.substr(std::min(text.size(), kEnd.size()));
@@ -112,8 +112,8 @@ Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run) {
   }
   auto time = ParseUntil(text + " UTC", run.now);
   if (!time.ok()) time = ParseUntil(text, run.now);
-  // Add the seconds only after parsing: the end of the current minute is in the future, and would
-  // be taken for yesterday's.
+  // For a time such as "12:00", add the 59 seconds only after parsing. The end of the current
+  // minute is in the future, so the parser would take it for that time yesterday.
   if (time.ok() && std::ranges::count(text, ':') == 1) time->set_seconds(time->seconds() + 59);
   if (time.ok() && time->seconds() > 0) return time;
   return Bad(

@@ -1,4 +1,4 @@
-// What the commands about backups share.
+// The calls, flags and progress display that the backup commands share.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@ using ::swarmd::v1::BackupProgress;
 // Returns a text such as "saving volume data: 3 MiB of about 9 MiB".
 std::string ActivityText(const BackupProgress& progress);
 
-// Shows on standard error what the leader does.
+// Shows the leader's current backup activity on standard error.
 class BackupDisplay {
  public:
   explicit BackupDisplay(Invocation& run);
@@ -31,13 +31,15 @@ class BackupDisplay {
 };
 
 Result<BackupCoverage> GetBackupCoverage(Invocation& run);
-// Fails under an earlier leader, which would ignore the flag or not know the command.
+// Fails if the leader is older than release 0.5.0. `what` names the flag or the command that such a
+// leader would ignore or not know.
 Status RequireCurrentLeader(Invocation& run, const std::string& what);
 // Calls a method of BackupRepository, and prints its reports. If `each` is given, it gets every
 // response, and only `each` writes to standard output.
 Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,
                         const std::function<Status(const BackupProgress&)>& each = nullptr);
 
+// The flag --at, and the function that parses its value.
 FlagSpec BackupTimeFlag();
 Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run);
 Command EnableBackupsCommand();

@@ -57,6 +57,7 @@ Result<BackupRequest> BackupRequestOf(Invocation& run, std::size_t files = 0) {
   if (!request.stack().empty()) return request;
   // Find the stack: a deployer's request must name it, and the audit log records it.
   SWARM_ASSIGN_OR_RETURN(const BackupCoverage coverage, GetBackupCoverage(run));
+  // Only an administrator is shown the address of the repository.
   const bool is_admin = !coverage.repository().empty();
   std::set<std::string> stacks;
   const bool names_backup = request.name().empty() && !request.id().empty();

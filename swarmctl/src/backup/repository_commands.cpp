@@ -1,4 +1,5 @@
-// The commands that name a repository: `backup enable` and `init --from`.
+// The commands that handle a repository's address or key: `backup enable`, `backup key` and `init
+// --from`.
 #include <algorithm>
 #include <filesystem>
 
@@ -122,7 +123,8 @@ Status EnableBackups(Invocation& run) {
                            ReadOrMakeKey(run, key_file));
   }
   const Status enabled = FollowBackupCall(run, "EnableBackups", Payload::Of(std::move(settings)));
-  // After any other failure, a repository may have been created with the key, so the key stays.
+  // Remove a new key file only if the repository has another key. After any other failure, a
+  // repository may have been created with the new key.
   if (is_new_key && enabled.cause() == Cause::kWrongKey &&
       std::filesystem::remove(key_file, unknown))
     run.err += "Removed the new key, because the repository already has a key.\n";

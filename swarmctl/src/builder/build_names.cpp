@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view kBuildPrefix = "build-";
 constexpr std::size_t kBuildIdDigits = 12;
-// A tag can have 128 characters.
+// A tag has at most 128 characters. This many remain for the user's tag before the suffix.
 constexpr std::size_t kMaxKeptOfTag = 128 - 1 - kBuildPrefix.size() - kBuildIdDigits;
 
 }  // namespace

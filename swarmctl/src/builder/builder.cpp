@@ -131,11 +131,13 @@ Status BuildRemoteContext(Invocation& run, Program command) {
   return RunBuilder(run, command);
 }
 
-// Returns the base image of a build for another platform, if it is known.
+// Builds with buildah or podman. Returns the base image's name if the build is for another platform
+// than this machine's and the name is known. Otherwise returns "".
 Result<std::string> RunBuildah(Invocation& run, Builder builder, convert::Build build,
                                const std::string& name) {
   std::string text = build.dockerfile_inline;
-  // The builder runs the C preprocessor on a Dockerfile whose name ends in ".in".
+  // Do not adapt a Dockerfile whose name ends in ".in": the builder must read that file itself, to
+  // run the C preprocessor on it.
   if (text.empty() && build.context.starts_with('/') && !build.dockerfile.ends_with(".in"))
     text = ContentOrNothing(build.dockerfile);
   const bool foreign = !build.platforms.empty() &&
@@ -147,6 +149,7 @@ Result<std::string> RunBuildah(Invocation& run, Builder builder, convert::Build 
                        ContentOrNothing(build.dockerfile).find("--mount") != std::string::npos))
     build.no_cache = true;
   Program command = BuildCommand(builder, build, name);
+  // An adapted Dockerfile is passed on standard input, so name the original's ignore file.
   for (const char* ending : {".containerignore", ".dockerignore"}) {
     const std::string file = build.dockerfile + ending;
     if (adapted.text != text && !build.dockerfile.empty() && ::access(file.c_str(), F_OK) == 0)

@@ -28,6 +28,7 @@ struct BuiltImage {
   // requested platform regardless.
   std::string wrong_base = {};
 };
+// Builds the image into the builder's own image store, under `name`.
 Result<BuiltImage> BuildImage(Invocation& run, Builder builder, const convert::Build& build,
                               const std::string& name);
 

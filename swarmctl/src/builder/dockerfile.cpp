@@ -75,6 +75,7 @@ std::vector<Instruction> ReadInstructions(const std::string& text) {
   return out;
 }
 
+// Returns a text that differs on each build, for files whose changes cannot be detected.
 std::string UniqueState() {
   return std::to_string(std::chrono::system_clock::now().time_since_epoch().count());
 }
@@ -119,6 +120,8 @@ std::string StateOfMount(std::string flag, const std::string& context) {
   return StateOfFiles(source.find('$') == std::string::npos ? context + "/" + source : context);
 }
 
+// Follows `stage` (the last stage if empty) through the FROM lines to its base image. Returns "" if
+// a later stage uses that image too; see AdaptedDockerfile::base.
 std::string BaseOfStage(const std::vector<Instruction>& all, std::string stage) {
   std::set<std::string> later;
   bool is_replaced = false;

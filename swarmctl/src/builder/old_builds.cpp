@@ -39,6 +39,8 @@ Status RemoveUnusedBuilds(Invocation& run, const std::set<std::string>& builds) 
   // Nothing to remove: the node keeps no images, so the builds were pushed.
   if (listed.status().code() == Code::kFailedPrecondition) return Status::Ok();
   SWARM_RETURN_IF_ERROR(listed.status());
+  // A series is all builds of one image name. Its key is a build's name without the ID, or "" for
+  // an image that is not a loaded build.
   const auto series_of = [](const swarmd::v1::Image& image) {
     const std::string id = image.loaded() ? BuildIdIn(image.name()) : "";
     const std::string name = TaggedName(image.name());

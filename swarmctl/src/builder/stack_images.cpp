@@ -31,6 +31,7 @@ enum class ImageSource : unsigned char {
   kEarlierBuild,  // a build that the cluster already has
 };
 
+// The state of one service's image during planning and building.
 struct ServiceImage {
   std::string subject() const { return "service " + spec->annotations().name(); }
   const std::string& image() const { return spec->task().container().image(); }
@@ -108,6 +109,8 @@ void KeepStoredImage(ServiceImage& service) {
       DigestIn(image).empty() ? std::vector<ImagePlatform>() : PlatformsOf(*service.stored));
 }
 
+// Gives the service its stored image until the build replaces that image, and notes the
+// architectures on which the service runs now.
 void KeepUntilBuilt(ServiceImage& service) {
   KeepStoredImage(service);
   for (const ImagePlatform& platform : PlatformsOf(*service.stored))
@@ -341,6 +344,7 @@ class StackImages::Impl {
     return Status::Ok();
   }
 
+  // Sets ServiceImage::provider of each service.
   void FindProviders() {
     std::map<std::string, const ServiceImage*> providers;
     for (const ServiceImage& service : services_) {
@@ -382,6 +386,7 @@ class StackImages::Impl {
     return service.runs_build() && !PrefersPull(service.build->pull_policy);
   }
 
+  // Returns whether to ask a registry for the digest of the service's image.
   bool ShallResolve(const ServiceImage& service) {
     if (ResolveMode() == "never" || services::RegistryOf(service.image()).empty()) return false;
     const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
@@ -395,7 +400,8 @@ class StackImages::Impl {
   bool FollowsTag(const ServiceImage& service, bool has_digest) {
     if (!ResolveMode().empty()) return ResolveMode() == "always";
     if (service.wanted->always_pulls) return true;
-    // If the leader does not pin tags, the digest must be refreshed here, or it would never change.
+    // A leader that pins tags stores each service's digest itself. With any other leader, a digest
+    // in the spec must be refreshed here, or it would never change.
     return has_digest && !PinsTags();
   }
   bool PinsTags() { return ClusterImages().ok() && ClusterImages()->pins_tags(); }
@@ -409,8 +415,8 @@ class StackImages::Impl {
         answer.ok() ? answer->label == service.name : answer.status().code() == Code::kNotFound;
     if (IsForced(service) || KeepsRunningBuilds(service)) return Status::Ok();
     const bool pulls = answer.ok() && PrefersPull(service.build->pull_policy);
-    // Many names are not meant for Docker Hub, and it answers them with unclear errors. So an error
-    // prevents only a build that would be pushed.
+    // Docker Hub answers with unclear errors for names that are only meant for local builds. So a
+    // registry's error prevents a build only if the image would be pushed.
     if (!pulls && (service.takes_tag || (!answer.ok() && !service.pushed))) return Status::Ok();
     service.source = ImageSource::kName;
     if (!pulls) {
@@ -431,6 +437,7 @@ class StackImages::Impl {
     return Status::Ok();
   }
 
+  // Sets the image of a service without a build, from the registry's answer or the stored service.
   void Resolve(ServiceImage& service) {
     const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
     const std::string digest = same ? DigestIn(service.stored->task().container().image()) : "";
@@ -517,7 +524,8 @@ class StackImages::Impl {
       if (base->source == ImageSource::kBuild)
         SWARM_RETURN_IF_ERROR(BuildWithBases(*base, platform, depth + 1).status());
     }
-    // With --platform, builders may ignore their local base images, so omit it where possible.
+    // With --platform, builders may ignore their local base images, so omit the flag where
+    // possible.
     const bool by_default = !listed && platforms_.size() == 1 && IsOfThisMachine(platform);
     Result<BuiltImage> built = BuildOnce(service, by_default ? "" : platform);
     const auto misses = [&] {
@@ -566,6 +574,7 @@ class StackImages::Impl {
     return built_.emplace(key, BuildImage(run_, **builder_, build, service.name)).first->second;
   }
 
+  // Loads the built images into the cluster or pushes them, and sets the result in the spec.
   Status Deliver(ServiceImage& service) {
     for (const Status& failure : service.failures) {
       run_.Warn(Join(Split(failure.message(), '\n'), "; "));
@@ -635,7 +644,7 @@ class StackImages::Impl {
   std::set<std::string> platforms_;  // of all builds
   ImageAnswers answers_;
   std::map<std::vector<std::string>, Result<BuiltImage>> built_;  // by the builder's command
-  std::map<std::string, std::string> digests_;                    // of what was loaded or pushed
+  std::map<std::string, std::string> digests_;                    // of loaded and pushed images
 };
 
 std::vector<FlagSpec> StackImageFlags() {

@@ -19,7 +19,8 @@ inline constexpr std::size_t kMaxNameBytes = 255;
 // Tracks the size of a project. Each function fails once its limit is exceeded.
 class Budget {
  public:
-  // The limits for a single YAML text apply to the sum of all files and all copies.
+  // Counts YAML nodes and bytes. config::kMaxExtent limits their sum over all files, including the
+  // copies that `extends` and port ranges make.
   Status AddValues(const config::Extent& more, const Place& place);
   Status AddDocument(const Place& place);
   Status AddPorts(std::size_t count, const Place& place);

@@ -9,8 +9,8 @@ namespace swarm::ctl::compose {
 // name only. Makes the relative `device` of a local volume absolute.
 Status AddDefaults(Node* root, const Scope& scope, Context* context);
 
-// If a secret or config of an included project takes its value from a variable that only that
-// project defines, stores the value as its `content`.
+// A secret or config of an included project may take its value from a variable that the including
+// project (`outer`) lacks. This function stores such a value as the object's `content`.
 Status InlineOwnVariables(Node* root, const Scope& scope, const Scope& outer, Context* context);
 
 }  // namespace swarm::ctl::compose

@@ -23,9 +23,9 @@ class Extender {
  private:
   struct Service {
     Node* node = nullptr;
-    // The services of another file get their long form when they are needed.
+    // The services of another file are converted to long form only when they are extended.
     bool in_long_form = false;
-    bool in_progress = false;
+    bool in_progress = false;  // true while its base is resolved, to detect cycles
   };
   struct ServiceSet {
     Scope scope;

@@ -7,8 +7,8 @@
 namespace swarm::ctl::compose {
 
 // Warns of each key that has no effect, and fails at the first refused key. Also turns options
-// without a value into empty texts. They were null until now, so that merging kept an earlier
-// file's value.
+// without a value into empty texts. These options were null until this step, so that merging kept
+// an earlier file's value.
 Status ReportUnsupportedKeys(Node* root, Context* context);
 
 }  // namespace swarm::ctl::compose

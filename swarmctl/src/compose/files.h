@@ -12,7 +12,7 @@
 namespace swarm::ctl::compose {
 
 // Reads each file once, and counts each use of it against the budget. `place` is where a file is
-// named; its source is empty for a file of the command.
+// named; `place.source` is empty for a file that is named on the command line.
 class Files {
  public:
   Files(const Sources& sources, Context* context) : sources_(sources), context_(context) {}

@@ -70,6 +70,8 @@ void WrapInMap(Node* node, std::string_view key) {
   *node = std::move(map);
 }
 
+// Checks values against the schema and converts them to long form. Each method handles the shapes
+// after which it is named. `what` is the dotted path of the key, for messages.
 class Shaper {
  public:
   Shaper(const Scope& scope, Context* context) : scope_(scope), context_(context) {}

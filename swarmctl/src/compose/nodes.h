@@ -1,4 +1,4 @@
-// Making and changing the nodes of a project's tree.
+// Creates and changes the YAML nodes of a Compose project.
 #pragma once
 
 #include <optional>
@@ -22,7 +22,7 @@ inline constexpr std::string_view kOverrideTag = "!override";
 Status ErrorAt(const Place& place, const std::string& why);
 
 Node EmptyNode(Kind kind, const Place& place);
-// In a project's tree, every text is `quoted`. Only numbers and booleans are not.
+// TextNode makes a string, and sets Node::quoted. PlainNode makes a number or a boolean.
 Node TextNode(std::string text, const Place& place);
 Node PlainNode(std::string text, const Place& place);
 

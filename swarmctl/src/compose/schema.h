@@ -8,6 +8,7 @@
 
 namespace swarm::ctl::compose {
 
+// The YAML forms that the value of a key may have.
 enum class Shape {
   kText,
   kWord,  // one of `words`
@@ -41,6 +42,7 @@ enum class Shape {
   kAnything,
 };
 
+// Whether a value is a path on this machine, which is then made absolute.
 enum class PathKind {
   kNone,
   kLocal,
@@ -61,6 +63,7 @@ enum class Merging {
   kByPrefix,  // the identity is the text before the first : or =
 };
 
+// What a deployment does with a key: applies it, warns that it has no effect, or fails.
 enum class Fate { kApplied, kWithoutEffect, kRefused };
 
 struct Key {
@@ -81,7 +84,7 @@ struct Key {
   std::string_view short_key = "";
   // The path of another key that has the same child keys.
   std::string_view like = "";
-  // A single item may stand for the list.
+  // Whether a single item may be written in place of the list.
   bool or_one = false;
   bool required = false;
 };
@@ -98,7 +101,7 @@ struct Schema : Key {
 // Returns the schema of the top level of a Compose file.
 const Schema& FileSchema();
 
-// Keys that begin with x- belong to the user. They may stand in every map of keys.
+// Keys that begin with x- belong to the user. They may appear in every map of keys.
 inline bool IsExtension(std::string_view key) { return key.starts_with("x-"); }
 
 }  // namespace swarm::ctl::compose

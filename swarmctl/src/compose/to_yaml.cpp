@@ -1,4 +1,4 @@
-// A project's tree as a Compose file.
+// Writes a project's tree as a Compose file.
 #include <yaml-cpp/emitter.h>
 
 #include <algorithm>
@@ -47,7 +47,7 @@ void EmitNode(const Node& node, YAML::Emitter* out) {
 }
 
 // The long form of a plain bind has an empty `bind`, whose meaning differs between versions of
-// Compose. The short form means the same to all.
+// Compose. So write the short form, which means the same in all versions.
 void ShortenBind(Node* mount) {
   const Node* options = mount->Find("bind");
   const bool read_only = ScalarOf(*mount, "read_only") == "true";

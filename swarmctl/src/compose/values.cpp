@@ -45,8 +45,8 @@ Status CheckMode(Node* node, const std::string& what, Context* context) {
   if (!mode || *mode < 0 || *mode > kHighest) {
     return WrongShape(*node, what, "a mode such as 0440");
   }
-  // Tools print decimal modes such as 256 and 292. The patterns below suggest that a person meant
-  // octal.
+  // Tools print decimal modes such as 256 and 292, which need no warning. Warn only of numbers such
+  // as 644 or 1777, where a person probably meant octal.
   const bool looks_octal =
       written == "1777" || (written.size() == 3 && written[0] != '0' &&
                             written.find_first_not_of("04567") == written.npos);

@@ -17,7 +17,7 @@ Status WrongShape(const Node& node, const std::string& what, const std::string& 
 Status CheckScalar(Node* node, const Key& key, const std::string& what, Context* context);
 
 // Marks a number or a boolean as text, since 0123 may be a password and 1.10 a version. Warns if
-// Compose would pass on another spelling.
+// Compose would change the spelling, for example 1.10 to 1.1.
 void KeepAsText(Node* scalar, Context* context);
 
 }  // namespace swarm::ctl::compose

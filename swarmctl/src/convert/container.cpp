@@ -1,4 +1,4 @@
-// The process of a service, its surroundings and its health check.
+// Converts the keys for a service's container, such as its command, environment and health check.
 #include <absl/strings/str_replace.h>
 
 #include <algorithm>
@@ -27,8 +27,8 @@ Status ConvertCommand(Conversion& all, ServiceDraft& service) {
   const Fields command = service.fields["command"];
   SWARM_RETURN_IF_ERROR(AppendWords(entrypoint, out.mutable_command()));
   SWARM_RETURN_IF_ERROR(AppendWords(command, out.mutable_args()));
-  // An empty key in the file clears the image's value, but an empty field in the spec would keep
-  // it.
+  // An empty `entrypoint` clears the image's entrypoint, but an empty field in the spec would keep
+  // it. So make `command` the entrypoint.
   if (entrypoint && out.command().empty()) out.mutable_command()->Swap(out.mutable_args());
   if ((entrypoint || command) && out.command().empty() && out.args().empty()) {
     all.Warn(entrypoint ? entrypoint : command,

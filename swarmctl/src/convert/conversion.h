@@ -71,7 +71,7 @@ Status ConvertAliases(Conversion& all, Drafts& drafts);
 
 // pre_start.cpp: each step becomes a job. Call it when the services are complete.
 Status ConvertPreStart(Conversion& all, Drafts& drafts);
-// `number` begins at 1.
+// Returns the service key of the job for a `pre_start` step. `number` begins at 1.
 std::string KeyOfPreStartStep(const std::string& service, std::size_t number);
 
 // deployment.cpp: turns a service into a job, because another service waits for it to complete.

@@ -46,7 +46,8 @@ Status ConvertMode(ServiceDraft& service) {
   return Status::Ok();
 }
 
-// Leaves `out` alone if the key is absent. `names` lists the words for the message.
+// Parses a word such as "stop-first" as an enum value. Leaves `out` alone if the key is absent.
+// `names` lists the valid words for the error message.
 template <class Enum, class Parse>
 Status ReadWord(const Fields& word, Parse parse, const char* names, Enum* out) {
   std::string name = ToUpper(word.text());
@@ -107,7 +108,7 @@ Status ConvertRestart(const Fields& restart, pb::RestartPolicy* out) {
   return Status::Ok();
 }
 
-// "linux/arm64/v8", "linux" or "amd64".
+// `text` has a form such as "linux/arm64/v8", "linux" or "amd64".
 void AddPlatforms(const std::string& text, pb::Placement* out) {
   std::vector<std::string> parts = Split(ToLower(text), '/');
   if (parts.size() == 1 && parts[0] != "linux" && parts[0] != "windows") {
@@ -198,7 +199,8 @@ Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
   } else if (const Fields restart = service.fields["restart"]; !restart.text().empty()) {
     SWARM_RETURN_IF_ERROR(ConvertRestart(restart, service.task().mutable_restart()));
   }
-  // A service with `deploy` is written for a swarm, where a task that exits counts as missing.
+  // Under Compose a service may exit for good, so label the services that might. A service with
+  // `deploy` is written for a swarm, where a task that exits counts as missing.
   const bool always =
       spec.task().has_restart() && spec.task().restart().condition() == pb::RestartPolicy::ANY;
   const bool is_server =

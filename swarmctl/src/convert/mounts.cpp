@@ -118,7 +118,8 @@ struct FileUse {
   pb::FileTarget file;
 };
 
-// `kind` is "secret" or "config". Docker's client sorts them by the names of the objects.
+// `kind` is "secret" or "config". The result is sorted by the objects' names, as Docker's client
+// sorts it.
 Result<std::vector<FileUse>> ToFileUses(const Fields& service, const std::string& kind,
                                         std::map<std::string, StackFile>* declared) {
   std::vector<FileUse> out;

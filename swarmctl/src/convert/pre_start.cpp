@@ -58,7 +58,8 @@ void Inherit(const StackService& service, ServiceDraft& step) {
   for (auto& use : *step.task().mutable_networks()) use.clear_aliases();
 }
 
-// A step runs in its own container, while the tasks of the previous release are still running.
+// A step runs in its own container, while the tasks of the previous release are still running. So a
+// step cannot see the service's anonymous volumes, and is a second writer of its other mounts.
 Status CheckMounts(Conversion& all, ServiceDraft& service) {
   const Fields steps = service.fields["pre_start"];
   const bool exclusive =
@@ -103,6 +104,8 @@ Status AddSteps(Conversion& all, ServiceDraft& service, Drafts& drafts) {
     SWARM_RETURN_IF_ERROR(ConvertContainer(all, step));
     SWARM_RETURN_IF_ERROR(ConvertPrivileges(all, step));
     Inherit(service.out, step);
+    // The first step waits for the service's dependencies, and each later step for the step before
+    // it.
     step.out.needs = std::exchange(needs, {{step.key, {step.out.place, Condition::kCompleted}}});
     if (const std::string key = step.key; !drafts.emplace(key, std::move(step)).second)
       return Fields(item).Error("this step's job is named " + key +

@@ -64,7 +64,7 @@ Status SetSeccomp(const Conversion& all, const Fields& option, const std::string
   return Status::Ok();
 }
 
-// "name=value", or the older "name:value".
+// `option` has the form "name=value", or the older "name:value".
 Status ConvertSecurityOption(Conversion& all, const Fields& option, ServiceDraft& service) {
   pb::Privileges* out = service.container().mutable_privileges();
   const std::size_t end = option.text().find_first_of("=:");

@@ -68,6 +68,7 @@ Status AddInOrder(const std::string& first, Drafts& drafts, Stack* stack) {
   std::vector<Visit> path;
   std::set<std::string> entered;
   // Services that are in the stack already are no longer among the drafts.
+  // `enter` returns false if the service is already on the path, which means a cycle.
   const auto enter = [&](const std::string& key) {
     const auto draft = drafts.find(key);
     if (draft == drafts.end()) return true;

@@ -42,7 +42,7 @@ struct StackFile {
   std::string data;
   std::string driver;  // of a secret that has no data
   std::map<std::string, std::string> driver_options;
-  std::string templating;  // "golang"
+  std::string templating;  // "golang", or empty
   std::map<std::string, std::string> labels;
 };
 
@@ -84,6 +84,7 @@ struct Build {
 
 enum class Condition : unsigned char { kStarted, kHealthy, kCompleted };
 
+// One entry of `depends_on` or `links`.
 struct Need {
   std::string place;
   Condition condition = Condition::kStarted;
@@ -102,7 +103,8 @@ struct Bind {
 struct StackService {
   std::string place;
   std::map<std::string, std::string> key_places;  // by keys such as "logging" or "deploy.placement"
-  // Networks are named, and secrets and configs are known by their keys in the file.
+  // The spec has no IDs yet. It refers to networks by name, and to secrets and configs by their
+  // keys in the file.
   pb::ServiceSpec spec;
   // The dependencies, by service key. All are in the stack. With kCompleted, the dependency is a
   // job.
@@ -120,7 +122,7 @@ struct StackService {
 struct Stack {
   std::string name;
   std::string folder;            // the project's folder
-  bool follows_compose = false;  // defaults::FollowsCompose
+  bool follows_compose = false;  // whether keys have Compose's meaning, not Docker Swarm's
   // All these maps are indexed by the key in the file. As with Docker's client, `networks` has only
   // the networks that services use.
   std::map<std::string, StackNetwork> networks;
@@ -130,7 +132,7 @@ struct Stack {
   std::map<std::string, StackVolume> volumes;
   std::vector<std::pair<std::string, StackService>> services;  // dependencies first
   // The key of the only service on the network "default", if the files do not define that network
-  // and the service has no other one.
+  // and the service has no other network. Otherwise empty.
   std::string alone_on_default;
   std::vector<std::string> warnings;  // including the project's warnings
 };

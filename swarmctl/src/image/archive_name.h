@@ -1,4 +1,4 @@
-// Reads the name of the image in an archive before it is sent.
+// Reads the name of the image in an archive, before the archive is sent to a node.
 #pragma once
 
 #include <cstdio>
@@ -11,7 +11,8 @@ namespace swarm::ctl {
 
 using OpenFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
-// Replaces a pipe with a temporary file that has its content. Null stands for standard input.
+// Replaces a pipe with a temporary file that has its content. A null `*file` stands for standard
+// input.
 Status MakeSeekable(OpenFile* file, const std::string& source);
 
 // Returns "" unless the archive has exactly one image with one name. The file must be positioned at

@@ -15,7 +15,7 @@ Result<swarmd::v1::RemoveImagesResponse> RemoveImage(Invocation& run, const std:
                                                      bool force);
 Result<swarmd::v1::RemoveImagesResponse> PruneImages(Invocation& run, bool all);
 // Sends the archive in `file`, which errors call `source`. If `name` is not empty, the archive's
-// only image gets it.
+// only image gets that name.
 Result<swarmd::v1::LoadImagesResponse> LoadImages(Invocation& run, std::FILE* file,
                                                   const std::string& source,
                                                   const std::string& name);

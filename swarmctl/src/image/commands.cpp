@@ -54,7 +54,8 @@ Status Load(Invocation& run) {
   if (!piped && !opened) return CannotRead(path);
   const std::string source = piped ? "standard input" : path;
   std::string name = run.flags.String("name");
-  // A manager checks whether a deployer may use the image's name before it accepts the archive.
+  // A manager checks whether a deployer may use the image's name before it accepts the archive. So
+  // a deployer must send the name first.
   if (name.empty() && !run.flags.String("credentials").empty()) {
     SWARM_RETURN_IF_ERROR(MakeSeekable(&opened, source));
     name = OnlyNameInArchive(opened.get());

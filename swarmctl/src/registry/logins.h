@@ -9,7 +9,7 @@
 
 namespace swarm::ctl {
 
-// --with-registry-auth.
+// Returns the flag --with-registry-auth.
 FlagSpec RegistryLoginFlag();
 
 // Looks for the login of each registry once.
@@ -19,8 +19,8 @@ class Logins {
 
   // Returns the login for the image's registry as a service stores it, or an empty text.
   Result<std::string> Find(const std::string& image);
-  // With --with-registry-auth, gives the service its login. If there is none, it warns and changes
-  // nothing.
+  // With --with-registry-auth, gives the service its login. If there is no login, it warns and
+  // changes nothing.
   Status Apply(pb::ServiceSpec* spec);
 
  private:

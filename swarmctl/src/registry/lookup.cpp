@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kConnectionsPerRegistry = 32;
 constexpr std::size_t kMaxDocumentBytes = 4 << 20;
-// An index, a manifest and a configuration.
+// Finding an image's label takes at most an index, a manifest and a configuration.
 constexpr int kMaxDocuments = 3;
 
 class DocumentSink final : public registry::Sink {

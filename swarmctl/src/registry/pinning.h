@@ -25,7 +25,8 @@ void SetImage(const std::string& image, const std::vector<ImagePlatform>& platfo
 void PinImage(const RegistryImage& image, pb::ServiceSpec* spec);
 std::vector<ImagePlatform> PlatformsOf(const pb::ServiceSpec& spec);
 
-// Whether `stored` was deployed with the image that `wanted` names, and still has it.
+// Returns whether both specs name the same image. A digest that was added to the tag of `stored`
+// during its deployment is ignored.
 bool HasSameImage(const pb::ServiceSpec& stored, const pb::ServiceSpec& wanted);
 
 }  // namespace swarm::ctl

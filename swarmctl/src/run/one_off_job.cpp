@@ -71,8 +71,8 @@ Status ListCopiesOf(Client& client, const pb::Service& service, Replica* replica
 
 enum class Holder : std::uint8_t { kThisService, kOtherService, kJob, kNobody };
 
-// Returns who has data in the copy, and in which slot. Another service's claim takes precedence
-// over a job's claim.
+// Returns whose data the volume copy holds, and in which slot. Another service's claim takes
+// precedence over a job's claim.
 std::pair<Holder, std::uint64_t> HolderOf(const LocalVolume& copy, const pb::Service& service) {
   const bool from_one = service.spec().has_replicated();
   std::pair<Holder, std::uint64_t> best(Holder::kNobody, from_one ? 1 : 0);
@@ -110,8 +110,8 @@ bool CanRunOneOff(const pb::ServiceSpec& spec, const pb::Node& node) {
 }
 
 // Returns the node to use if no volume copy decides. Bind mounts and network shares have no copies,
-// but may exist only where the service runs. A service of a Compose project expects that project's
-// machine, if the machine can run it.
+// but may exist only where the service runs. A service with the project label prefers its project's
+// node, if that node can run the job.
 Result<std::optional<pb::Node>> NodeOfService(Client& client, const pb::Service& service) {
   const auto& mounts = service.spec().task().container().mounts();
   const auto is_of_node = [](const pb::Mount& mount) {
@@ -182,7 +182,8 @@ Status OutOfReach(const LocalVolume& copy, const std::string& why) {
                                          "\nhint: see `swarmctl volume ls` and `swarmctl node ls`"};
 }
 
-// If the node lacks the volume, it would silently create an empty volume of that name.
+// Fails if the replica's node lacks a volume that has data, because the node would silently create
+// an empty volume of that name.
 Status CheckNodeHasVolume(const Replica& replica, const std::string& name) {
   const LocalVolume* elsewhere = nullptr;
   for (const LocalVolume& copy : replica.copies) {
@@ -211,6 +212,7 @@ Result<Replica> ChooseReplica(Client& client, const pb::Service& service) {
     SWARM_ASSIGN_OR_RETURN(replica.node, NodeOfService(client, service));
     return replica;
   }
+  // Prefer the service's own data, then a ready node, then the lowest slot, then the largest copy.
   const LocalVolume& best = *std::ranges::min_element(replica.copies, {}, [&](const auto& copy) {
     const auto [holder, slot] = HolderOf(copy, service);
     return std::tuple(holder, copy.node_state(), slot, ~copy.volume().size().disk_bytes());
@@ -243,7 +245,7 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
   // The output may be a database dump, which must not end up in a log.
   task.mutable_log_driver()->Clear();
   task.mutable_log_driver()->set_name("none");
-  // The node with the data may lack the resources for another replica's reservations.
+  // Drop the reservations: the node with the data may lack the resources for a second replica.
   if (task.resources().has_reservations()) {
     task.mutable_resources()->mutable_reservations()->clear_nano_cpus();
     task.mutable_resources()->mutable_reservations()->clear_memory_bytes();
@@ -263,7 +265,7 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
 
   pb::ContainerSpec& container = *task.mutable_container();
   KeepInheritedLabels(container.mutable_labels());
-  // Docker Engines also resolve a container's hostname, which would send traffic to the job.
+  // Drop the hostname: Docker Engines resolve it in DNS, which would send traffic to the job.
   container.clear_hostname();
   container.mutable_healthcheck()->Clear();
   container.mutable_healthcheck()->add_test("NONE");

@@ -17,12 +17,12 @@ constexpr const char* kEscapedBrace = R"({{"{"}})";
 // The replica of the service whose data the job sees.
 struct Replica {
   std::uint64_t slot = 1;
-  std::optional<pb::Node> node;     // empty if the service has data on no node
+  std::optional<pb::Node> node;     // empty if the job may run on any node
   std::vector<LocalVolume> copies;  // of the service's named volumes, on all nodes
   // The paths of the service's anonymous volumes. Only the tasks of their own slots may mount them.
   std::set<std::string> unshared_paths;
 };
-// Fails if the data is out of reach.
+// Fails if the data's node does not accept tasks, or no longer has the data.
 Result<Replica> ChooseReplica(Client& client, const pb::Service& service);
 
 // Returns a job with the service's task spec. The job gets no traffic, and automation ignores it.

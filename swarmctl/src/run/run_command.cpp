@@ -153,7 +153,7 @@ class OneOffRun {
     }
   }
 
-  // If this fails, the leader removes the job.
+  // Errors are ignored, because the leader removes a leftover job by itself.
   void Remove() {
     pb::RemoveServiceRequest request;
     request.set_service_id(job_.id());

@@ -12,8 +12,8 @@ namespace swarm::ctl {
 Result<pb::ServiceSpec> EarlierSpec(Invocation& run, Logins& logins, const pb::ServiceSpec& kept,
                                     const pb::Service* stored);
 
-// Fails if a network, secret or config no longer exists that `spec` uses and `stored` does not.
-// `stored` may be null.
+// Checks that the networks, secrets and configs of `spec` still exist. Skips those that `stored`
+// uses too. `stored` may be null.
 Status CheckStillExist(Client& client, const pb::ServiceSpec& spec, const pb::Service* stored);
 
 }  // namespace swarm::ctl

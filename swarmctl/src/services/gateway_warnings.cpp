@@ -14,6 +14,7 @@ void WarnOfGateway(Invocation& run, const std::string& secret_name) {
   for (const GatewayWarning& warning : found->typed_warnings()) {
     if (warning.kind() == kind && warning.secret_name() == secret_name) run.Warn(warning.text());
   }
+  // Older leaders send only texts, which have to be recognised by their wording.
   if (!found->typed_warnings().empty()) return;
   for (const std::string& text : found->warnings()) {
     if (secret_name.empty() ? foreign::Says(text, foreign::Phrase::kProxyWarning)

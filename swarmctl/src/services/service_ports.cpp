@@ -48,7 +48,8 @@ Status Unpublish(const std::string& text, pb::EndpointSpec* endpoint) {
   return Status::Ok();
 }
 
-// The ports that the service has already keep their addresses.
+// Adds ports, and updates the label with their addresses. The service's existing ports keep their
+// addresses.
 Status AddPublished(const std::vector<privileges::AddressedPort>& added, pb::ServiceSpec* spec) {
   const std::string name(privileges::kPublishAddressLabel);
   auto& labels = *spec->mutable_annotations()->mutable_labels();

@@ -17,7 +17,8 @@
 namespace swarm::ctl {
 namespace {
 
-// Managers never reveal the content of a secret, but they refuse an update with other content.
+// Managers never reveal the content of a secret, but they refuse an update with other content. So
+// compare by an update that cannot be stored.
 Result<bool> HasContent(Client& client, const pb::Secret& stored, const std::string& data) {
   validation::Request request;
   pb::UpdateSecretRequest& update = *request.add_writes()->mutable_update_secret();
@@ -73,7 +74,8 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
   return Status::Ok();
 }
 
-// `revives` is true if the leader restarts slots that it gave up on when their service is updated.
+// Fills `state->given_up` and `state->completed`. `revives` is true if an update of a service
+// restarts the slots that the restart policy has given up on.
 Status FindEndedServices(Client& client, const std::string& stack, bool revives,
                          ClusterState* state) {
   std::vector<std::string> ids;
@@ -85,7 +87,7 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
   SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(client, ids));
   for (const auto& [id, seen] : all) {
     const pb::ServiceSpec& spec = seen.service.spec();
-    // Neither fact depends on the age of a failure.
+    // Any time will do here, because `given_up` and `completed` do not depend on the current time.
     const task_counts::Verdict verdict = rollout::VerdictOn(seen, WallTime());
     if (verdict.given_up && (IsJob(spec) || revives)) state->given_up.insert(id);
     if (spec.has_replicated() && jobs::MayComplete(spec.annotations()) &&

@@ -1,4 +1,4 @@
-// What a deployment reads of the cluster before it plans.
+// The cluster's state, as a deployment reads it before planning.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct ClusterState {
   // `secrets` and `configs` are left empty if the stack cannot have any.
   std::vector<pb::Secret> secrets;
   std::vector<pb::Config> configs;
-  // For each secret in the files, the ID of the version that has its content, if there is one.
+  // The IDs of the stored secrets that have the same content as a secret in the files.
   std::set<std::string> same_secrets;
   // The IDs of the stack's jobs and services with a slot that the restart policy has given up on.
   std::set<std::string> given_up;
@@ -36,12 +36,12 @@ struct ClusterState {
   // The digests that the last release recorded, by service ID.
   std::map<std::string, std::string> digests;
   bool pins_tags = false;  // if true, a service follows a moved tag only on request
-  // The stack has encrypted networks, but the network ingress is not encrypted.
+  // True if the stack has encrypted networks, but the ingress network is not encrypted.
   bool has_clear_ingress = false;
   services::ClusterFacts facts;
 };
 
-// Changes nothing in the cluster.
+// Changes nothing in the cluster. `keeps_data` is MountFacts::keeps_data.
 Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack, bool keeps_data);
 
 Result<pb::ListServicesResponse> AllServices(Client& client);

@@ -26,8 +26,8 @@ bool NamesImage(const std::string& written, const swarmd::v1::Image& image) {
          (wanted->tag.empty() ? "latest" : wanted->tag) == known->tag;
 }
 
-// Adds the VOLUMEs of the images that the cluster has. The leader learns those of other images from
-// their first tasks.
+// Adds the VOLUMEs of the images that the cluster has. For other images, the leader learns the
+// VOLUMEs from the first task that runs the image.
 void AddImageVolumes(Invocation& run, DataPlanRequest* request) {
   const auto mounts = [](const auto& service) {
     return !service.spec().task().container().mounts().empty();
@@ -71,7 +71,8 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   const auto answer = run.client.CallService<DataPlan>(LocalVolumesMethod("GetDataPlan"), request);
   if (IsUnanswered(answer.status())) return answer.status();
   if (!answer.ok()) {
-    // Continue without the plan: the leader still checks each write, and the nodes each start.
+    // Continue without the plan: the leader still checks each write, and the nodes check each start
+    // of a task.
     if (answer.status().code() != Code::kUnimplemented)
       plan->unchecked =
           "the leader has not said what this means for data: " + OneLine(answer.status().message());

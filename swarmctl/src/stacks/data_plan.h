@@ -1,4 +1,5 @@
-// Asks the leader what a plan means for data. The rules are in the plugin local-volumes.
+// Asks the leader how a plan affects the data in local volumes. The plugin local-volumes answers by
+// the "data rules", which keep tasks with their data (docs/reference/volumes.md).
 #pragma once
 
 #include <string>
@@ -9,12 +10,14 @@
 
 namespace swarm::ctl {
 
+// Returns whether a plugin of the leader declares the label, and so has the label's feature.
 bool LeaderKnowsLabel(Client& client, std::string_view key);
 // Returns false for a leader before release 0.4.0, where swarmctl has to approximate the rules.
 bool LeaderHasDataRules(Client& client);
 
-// Adds the refusals to the plan's errors, and the other lines to `plan->data`. A service that takes
-// data over gets its `predecessors`.
+// Adds the leader's refusals to the plan's errors, and its other notices to `plan->data`. If a
+// service takes over the data of a service that is no longer in the files, the old service is added
+// to its `predecessors`.
 Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan);
 void PrintNotices(Invocation& run, const Plan& plan);
 

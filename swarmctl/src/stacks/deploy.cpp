@@ -45,8 +45,9 @@ Result<bool> WantsToWait(Invocation& run) {
   return !detach;
 }
 
-// The leader would refuse each object of such a stack, but its errors hide the common cause. If the
-// grant cannot be read, the deployment continues, because the leader still checks every write.
+// Fails if the user's grant does not cover the stack. The leader would refuse each object of such a
+// stack, but its errors hide the common cause. If the grant cannot be read, the deployment
+// continues, because the leader still checks every write.
 Status CheckGrantCovers(Invocation& run, const std::string& stack) {
   if (run.flags.String("credentials").empty()) return Status::Ok();
   const auto own = run.client.CallService<swarmd::v1::GetGrantResponse>(
@@ -75,8 +76,8 @@ Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
   return Status::Ok();
 }
 
-// Lets services that were written for Compose start unhealthy. Call it only if the leader has the
-// data rules, because an older leader refuses this label from a deployer.
+// Lets services that were written for Compose start unhealthy. Call it only if the leader runs
+// release 0.4.0 or later, because an older leader refuses this label from a deployer.
 void LabelComposeServices(convert::Stack* stack) {
   for (auto& [key, service] : stack->services) {
     if (service.has_deploy || IsJob(service.spec)) continue;
@@ -85,7 +86,8 @@ void LabelComposeServices(convert::Stack* stack) {
   }
 }
 
-// Notes which image each service ran in the last release, and whose tag has moved since then.
+// Notes each service's image digest in the last release, and which services' tags refer to another
+// image now.
 void ReadDigests(Invocation& run, const std::string& stack, ClusterState* state) {
   const auto releases = ListReleases(run.client, stack);
   if (!releases.ok() || releases->empty()) return;
@@ -103,7 +105,8 @@ void ReadDigests(Invocation& run, const std::string& stack, ClusterState* state)
   }
 }
 
-// Rolls back if the leader does not do so itself, or tells the user how to roll back.
+// Reports the release's outcome. After a failure, rolls back for --atomic unless the leader does so
+// itself, or else adds a hint on how to roll back.
 Status ConcludeRelease(Invocation& run, ReleaseRun& release, const Status& status, bool wait) {
   const bool atomic = run.flags.Bool("atomic");
   if (!release.has_ended() || (atomic && release.is_leaders())) return status;
@@ -141,7 +144,7 @@ class Deployment {
     SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run_, &stack_, stored_));
     const PlannedBuilds builds = images.Builds();
 
-    // Compare them with the cluster.
+    // Compare the services with the cluster.
     SWARM_RETURN_IF_ERROR(ReadState());
     PlanChanges(run_.now);
     SWARM_RETURN_IF_ERROR(ReviewPlan(builds));

@@ -85,7 +85,8 @@ Status WatchStack(Invocation& run) {
                                              code != Code::kUnimplemented &&
                                              code != Code::kPermissionDenied)
     return end.status();
-  // Only the history has the outcome of a release that nobody waits for, or that a client runs.
+  // Fall back to polling the history. Only the history has the outcome of a release that was
+  // deployed without --wait, or that a swarmctl runs instead of the leader.
   SWARM_ASSIGN_OR_RETURN(const Releases releases, HistoryOf(run.client, stack));
   Release newest = *releases.rbegin();
   Pacer pacer(run, "the release of stack");

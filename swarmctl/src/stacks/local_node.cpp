@@ -31,13 +31,14 @@ std::string FirstLineOfFile(const std::string& path) {
   return line;
 }
 
-// `process` is a folder of /proc.
+// Returns whether `path` is the same file for another process as for swarmctl. `process` is that
+// process's folder in /proc.
 bool ProcessSees(const std::string& process, std::filesystem::path path) {
   // Compare the mount namespaces by mountinfo, which any user may read. Each line begins with a
   // mount ID, and a mount belongs to exactly one namespace.
   const std::string mount = FirstLineOfFile(process + "/mountinfo");
   if (!mount.empty() && mount == FirstLineOfFile("/proc/self/mountinfo")) return true;
-  // Only root may look into another namespace.
+  // The namespaces differ, so compare the files through /proc/PID/root. Only root may do that.
   const std::string root = process + "/root";
   std::error_code error;
   while (!std::filesystem::exists(path, error) && path.has_relative_path()) {

@@ -29,8 +29,9 @@ bool HadItsMounts(const pb::Task& task) {
          (status.state() != pb::REJECTED && !status.container().container_id().empty());
 }
 
-// Docker's client drops the labels, and makes relative paths absolute in its own copy of the
-// project. If no task has started since then, the data is still at the last task's mounts.
+// A deployment with Docker's client drops the location labels, and resolves relative paths against
+// its own copy of the project. If no task has started since then, the data is still at the last
+// task's mounts, so put that task's spec and location labels back into `service`.
 Status UseMountsOfLastTask(Client& client, pb::Service* service) {
   pb::ListTasksRequest::Filters filters;
   filters.add_service_ids(service->id());
@@ -49,7 +50,7 @@ Status UseMountsOfLastTask(Client& client, pb::Service* service) {
   return Status::Ok();
 }
 
-// A path stays located on a removed node only while the leader has a record of data there.
+// Forgets the locations on removed nodes, unless the leader still has a record of data there.
 void DropPlacesOnRemovedNodes(MountFacts* facts) {
   for (auto& [name, service] : facts->services) {
     for (const auto& [path, location] : LabelledLocations(service.spec())) {

@@ -1,4 +1,4 @@
-// What a deployment reads of the cluster before it places the mounts of a project.
+// The cluster's state, as a deployment reads it before it adapts a project's bind mounts.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@ namespace swarm::ctl {
 
 struct MountFacts {
   bool keeps_data = false;  // whether the cluster has version 3 of the defaults
-  bool has_rules = false;   // keeps_data, and the leader runs release 0.4.0 or later
+  bool has_rules = false;   // keeps_data && LeaderHasDataRules (see data_plan.h)
   // The rest is read only if the stack's mounts need it.
   LocalNode here;
   std::map<std::string, pb::Node> nodes;        // by ID
@@ -24,7 +24,7 @@ struct MountFacts {
   std::map<std::string, std::set<std::string>> last_nodes;  // LastNodesOf, by service name
 
   std::string Hostname(const std::string& node_id) const;
-  // Returns null unless the stored service of that name mounts something at `target`.
+  // Returns the mount at `target` of the stored service with the name of `spec`, or null.
   const pb::Mount* StoredMount(const pb::ServiceSpec& spec, const std::string& target) const;
 };
 

@@ -40,8 +40,9 @@ std::string PathOfFolder(const swarmd::v1::LocalVolume& folder, const convert::S
   std::string best;
   for (const auto& [key, service] : stack.services) {
     const std::string& name = service.spec.annotations().name();
-    // If the claiming service still exists, it has given the folder up. A folder without claims is
-    // newer than a backup that was restored.
+    // Match by suffix only if a removed service of this name has claimed the folder; a service that
+    // still exists has given the folder up. A folder without claims matches too, because it is
+    // newer than the backup from which the cluster was restored.
     const bool claimed =
         folder.claims().empty() ||
         (!facts.services.contains(name) &&
@@ -168,8 +169,8 @@ std::multimap<std::string, MountLocation> EarlierLocations(const convert::Stack&
     for (const convert::Bind& bind : service.binds) {
       if (bind.path.empty()) continue;
       paths[NameForPath(stack.name, bind.path)] = bind.path;
-      // Without a node, the mount may never have worked, so leftover volumes and folders take
-      // precedence.
+      // If the stored mount has no known node, it may never have worked, so leftover volumes and
+      // folders take precedence.
       const MountLocation stored = StoredLocation(facts, service.spec, bind);
       if (!stored.node_id.empty()) AddLocation(bind.path, stored, &out);
     }

@@ -51,6 +51,8 @@ Obstacle BeyondOci(const char* key, const std::string& what) {
                    " (remove that, or use a node with the executor docker)"};
 }
 
+// Each Try function checks one requirement of the service, and returns an obstacle if the node does
+// not meet it.
 Finding TryConstraints(const ServiceOnNode& trial) {
   const auto& texts = trial.spec.task().placement().constraints();
   const auto constraints = constraint::Parse(texts);
@@ -122,7 +124,7 @@ Finding TryDrivers(const ServiceOnNode& trial) {
     const std::string& driver = mount.volume_options().driver_config().name();
     if (mount.type() == pb::Mount::VOLUME && driver != "local") need("volumes", "Volume", driver);
   }
-  // Check the log driver only if the engine lists any, which old engines do not.
+  // Check the log driver only if the engine lists its log drivers, which old engines do not.
   const std::string& log = trial.spec.task().log_driver().name();
   const auto is_log = [](const auto& plugin) { return plugin.type() == "Log"; };
   if (log != "none" && std::ranges::any_of(trial.engine().plugins(), is_log)) {

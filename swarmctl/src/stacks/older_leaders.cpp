@@ -120,7 +120,7 @@ void OrderVolumeUsers(const MountFacts& facts, const ClusterState& state, Plan* 
   mounted.reserve(steps.size());
   for (const ServiceStep& step : steps) mounted.push_back(HomeVolumes(step.spec));
   for (const VolumeGroup& group : GroupByVolumes(mounted)) {
-    // The number of possible nodes, and the step.
+    // For each new service: the number of nodes that may run it, and the index of its step.
     std::set<std::pair<std::ptrdiff_t, std::size_t>> by_choice;
     for (const std::size_t index : group.services) {
       if (steps[index].action != Action::kCreate) continue;

@@ -69,7 +69,8 @@ class PayloadPlanner {
     for (auto& use : *Kind::Uses(spec)) Kind::Point(targets_[Kind::NameOf(use)], &use);
   }
 
-  // `used` has the IDs that services will refer to after the deployment.
+  // Returns the stored versions that can be removed. `used` has the IDs that services will refer to
+  // after the deployment.
   std::vector<const Object*> Obsolete(const std::set<std::string>& used) {
     std::vector<const Object*> out;
     for (const auto& [name, versions] : versions_) {
@@ -118,7 +119,8 @@ class PayloadPlanner {
     Use(key, stored->id(), NameOf(*stored));
   }
 
-  // Like Docker's client, this takes the version that another stack has deployed last.
+  // Resolves an external object. If another stack has deployed several versions under that name, it
+  // takes the version that was deployed last, as Docker's client does.
   void AddExternal(const std::string& where, const std::string& key, const std::string& name,
                    const std::vector<Object>& versions) {
     for (const Object& current : services::CurrentVersions(versions)) {

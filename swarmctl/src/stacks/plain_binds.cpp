@@ -1,4 +1,5 @@
-// Bind mounts that keep their sources: absolute ones, and all in a cluster with earlier defaults.
+// Handles the bind mounts that keep their sources: mounts with an absolute source, and all bind
+// mounts if the cluster's defaults are older than version 3.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>

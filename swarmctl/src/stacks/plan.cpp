@@ -24,11 +24,11 @@
 namespace swarm::ctl {
 namespace {
 
-// PlacementWarnings begins with the same words.
+// Keep this text equal to the start of the warning in services::PlacementWarnings.
 constexpr const char* kRunsNowhere = "no node can run it yet; ";
 
-// True if an earlier swarmctl deployed the same file. The label is added with the service's next
-// real change.
+// Returns whether only kMayStartUnhealthyLabel changes, as when an earlier swarmctl deployed the
+// same file. Such a step is skipped, and the label is added with the service's next real change.
 bool OnlyAddsStartLabel(const ServiceStep& step) {
   return step.changes.size() == 1 &&
          step.changes[0].field.ends_with(reasons::kMayStartUnhealthyLabel);
@@ -54,8 +54,8 @@ bool StartsTasks(const ServiceStep& step) {
 // The values of convert::kPreStartLabel, by StackService::pre_start_of.
 using PreStartRuns = std::map<std::string, std::uint64_t>;
 
-// Returns the stored run numbers. The highest value counts, because a deployment may have failed
-// between a step and its service.
+// Returns the stored values of that label. The highest value counts, because a deployment may have
+// failed between a step and its service.
 PreStartRuns StoredPreStartRuns(const convert::Stack& stack, const ClusterState& state) {
   std::map<std::string, std::string> owners;  // by the names of the services and their steps
   for (const auto& [key, service] : stack.services) {
@@ -357,8 +357,8 @@ class Planner {
     }
   }
 
-  // If a service has the same tag, the leader lets a migration job keep its digest. So mark the job
-  // for renewal when that service gets a new image.
+  // If a migration job and a service have the same tag, the leader lets the job keep its pinned
+  // digest. So set the job's `renews_image` when that service gets a new image.
   void RenewImagesOfMigrations() {
     for (ServiceStep& job : plan_.services) {
       const auto gets_new_image = [&](const ServiceStep& step) {
@@ -377,6 +377,8 @@ class Planner {
     }
   }
 
+  // Reruns an unchanged service that the restart policy has given up on, and warns of a service
+  // that has failed or completed.
   void JudgeUnchanged(ServiceStep* step) {
     const bool failed = state_.given_up.contains(step->stored->id());
     if (failed && !jobs::HasSchedule(step->spec)) {
@@ -458,7 +460,8 @@ class Planner {
 Plan MakePlan(const convert::Stack& stack, const ClusterState& state, bool prune, WallTime now) {
   PreStartRuns runs = StoredPreStartRuns(stack, state);
   Plan plan = Planner(stack, state, prune, now, runs).Make();
-  // As under Compose, a service and its steps get new containers together.
+  // As under Compose, a service and its `pre_start` steps get new containers together. If one of
+  // them starts tasks, raise their shared label and plan again.
   std::set<std::string> renewed;
   for (std::size_t i = 0; i < plan.services.size(); ++i) {
     const std::string& owner = stack.services[i].second.pre_start_of;

@@ -1,4 +1,5 @@
-// What a deployment will do. Planning is a pure function of the stack and the cluster's state.
+// The writes that a deployment will make. Planning is a pure function of the stack and the
+// cluster's state.
 #pragma once
 
 #include <absl/strings/str_cat.h>
@@ -53,9 +54,9 @@ struct Plan : rollout::ServicePlan {
   PayloadPlan<pb::Config, pb::ConfigSpec> configs;
   std::vector<std::string> notes;              // information for the user, not warnings
   std::vector<swarmd::v1::VolumeNotice> data;  // the leader's notices on how data is affected
-  // Why no node would run a service. These are errors unless the user says that a node will come.
+  // Why no node would run a service. These are errors, but only warnings with --no-validate.
   std::vector<std::string> obstacles;
-  std::string unchecked;  // what the managers could not check, and why; may be empty
+  std::string unchecked;  // a warning about checks that could not be made; may be empty
 };
 
 // The result points into `state`. `now` dates new versions of secrets and configs.

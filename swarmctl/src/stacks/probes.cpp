@@ -53,7 +53,7 @@ Status ProbeUpdate(Client& client, const std::string& id, pb::ServiceSpec spec) 
 
 Status ProbeStep(Client& client, const ServiceStep& step) {
   pb::ServiceSpec spec = step.spec;
-  // The manager does not know that this deployment will free these ports.
+  // Leave out the ports that this deployment frees first, because the manager sees them as in use.
   if (!step.taken_ports.empty()) {
     for (pb::PortConfig& port : *spec.mutable_endpoint()->mutable_ports()) {
       if (step.taken_ports.contains(port.published_port())) port.clear_published_port();

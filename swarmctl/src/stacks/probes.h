@@ -7,8 +7,8 @@
 
 namespace swarm::ctl {
 
-// Sends a write that every manager must refuse in its last check: a creation that refers to an
-// impossible secret, or an update with a version that no object has. Returns any other refusal,
+// Sends a write that is built to fail only at the manager's last check: a creation that refers to
+// an impossible secret, or an update with a version that no object has. Returns any other refusal,
 // because the real write would get it too.
 Status ProbeStep(Client& client, const ServiceStep& step);
 

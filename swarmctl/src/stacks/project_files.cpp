@@ -72,7 +72,7 @@ class ShipmentReader {
     const std::string real = std::filesystem::canonical(source_ + path, error).string();
     if (error) return Unreadable(path, error.value());
     if (path.empty()) root_ = real;
-    // A container would not reach the target through a bind mount either.
+    // Refuse a link out of the folder. A bind mount would not show the link's target either.
     if (!compose::IsWithin(real, root_)) return Obstacle(path, "is a link out of the folder");
     struct stat info{};
     if (stat(real.c_str(), &info) != 0) return Unreadable(path, errno);

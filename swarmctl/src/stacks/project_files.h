@@ -40,12 +40,13 @@ struct Shipment {
 };
 
 // Reads the source, and adds its size to `stack`. A link that stays inside the source is read as a
-// copy. An error is a clause that says why the source cannot be copied, and calls it `shown`.
+// copy. An error's message is a clause that says why the source cannot be copied. `shown` is the
+// source's name in that message.
 Result<Shipment> ReadShipment(const std::string& source, const std::string& shown,
                               ShipmentSize* stack);
 
-// Returns whether `used` has each file of `source` with the same content, or nullopt if there is
-// too much to compare.
+// Returns whether each file at or below the path `source` exists with the same content at the path
+// `used`. Returns nullopt if `source` is too large or cannot be read.
 std::optional<bool> HasFilesOf(const std::string& used, const std::string& source);
 
 }  // namespace swarm::ctl

@@ -22,6 +22,8 @@ std::optional<std::string> FindLabel(const pb::ServiceSpec& spec, std::string_vi
   return found == labels.end() ? std::nullopt : std::optional(found->second);
 }
 
+// Returns whether the service has a key that makes it run across the cluster instead of on the
+// project's node. A `pre_start` step follows its service.
 bool AsksForCluster(const convert::Stack& stack, const std::string& key) {
   const auto& service =
       std::ranges::find(stack.services, key, [](const auto& one) { return one.first; })->second;
@@ -58,8 +60,8 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
   for (auto& [key, service] : stack->services) {
     const bool is_new = !before.contains(service.spec.annotations().name());
     const pb::ServiceSpec& old = before[service.spec.annotations().name()];
-    // The service had several replicas so far. That, and not an older stack, explains its missing
-    // label.
+    // If other stored services have the project label, a service with several replicas lacks it
+    // only because of its replicas. It gets the label once the file no longer asks for them.
     const bool was_spread = is_project && old.replicated().replicas() > 1;
     const bool in_project = has_rule && !AsksForCluster(*stack, key) &&
                             (is_new || together || was_spread || project::HasNodeLabel(old));

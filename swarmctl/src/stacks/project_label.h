@@ -1,5 +1,6 @@
-// Only the client knows which services say nothing about placement, and on which machine a project
-// is deployed. It tells the leader by labels; the rule itself is in the plugin local-volumes.
+// Labels the services that are to run together on their Compose project's node. Only swarmctl knows
+// which services have no placement keys, and on which machine the project is deployed. The plugin
+// local-volumes places the services by these labels.
 #pragma once
 
 #include "cli/command.h"

@@ -76,7 +76,8 @@ class MountPlacer {
  private:
   using Kind = MountLocation::Kind;
 
-  // Treats the home folders of all users as one location, and likewise their copies of the project.
+  // Returns the key under which overlapping paths are found. "~/data" becomes "/~/data", so that
+  // the key is the same for every user's home folder.
   std::string SourceOf(const std::string& path) const {
     return compose::JoinPath(path.starts_with('~') ? "/" : stack_.folder, path);
   }
@@ -133,11 +134,11 @@ class MountPlacer {
     }
     if (chosen->has_data()) data_[SourceOf(path.path)] = *chosen;
     WarnOfUnusedFiles(path, *chosen);
-    // the services, by the location that they get
+    // The services' names, by the description of the location that they get.
     std::map<std::string, std::set<std::string>> users;
     for (const PathUse& use : path.uses) {
-      // Let a service keep its own location: with earlier defaults, two services may have got
-      // folders on different nodes.
+      // Let a service keep its own location: with defaults before version 3, two services may have
+      // got folders on different nodes.
       const MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
       const bool keeps = chosen->has_data() && (own.kind == Kind::kVolume || Ran(use, own));
       const MountLocation& location = keeps ? own : *chosen;
@@ -194,6 +195,7 @@ class MountPlacer {
     return "";
   }
 
+  // Returns the path's location in earlier deployments. Fails if it has data in several locations.
   Result<MountLocation> Earlier(const ProjectPath& path) const {
     MountLocation untied;
     for (const PathUse& use : path.uses) {
@@ -217,6 +219,9 @@ class MountPlacer {
     return only_here ? Here(path) : out;
   }
 
+  // Decides whether the path is copied, stays at its earlier location, is bound on this machine, or
+  // becomes a volume or an empty folder. An error's message continues a sentence that begins with
+  // the path.
   Result<MountLocation> Choose(ProjectPath& path) {
     SWARM_ASSIGN_OR_RETURN(const MountLocation before, Earlier(path));
     const std::string not_here = WhyNotHere(path);
@@ -247,7 +252,8 @@ class MountPlacer {
       return Refusal("does not exist, and create_host_path is false; create it");
     }
     const bool writable_file = path.kind == SourceKind::kFile && !writers.empty();
-    // A write to the copy fails, so no data is lost silently.
+    // A writable source may be copied as a last resort. The copy is read-only, so a write fails and
+    // no data is lost silently.
     const bool writable_folder = path.kind == SourceKind::kFolder && !not_here.empty() &&
                                  writers.size() == 1 && writers.front()->first == path.source;
     if ((writable_file || writable_folder) &&
@@ -278,13 +284,13 @@ class MountPlacer {
           "or deploy on the node that has it"));
     }
     if (written) return MountLocation{Kind::kVolume};
-    // A volume would tie the tasks to one node, and would prevent copying once the folder has
-    // files.
+    // Use an empty folder. A volume would tie the tasks to one node, and would prevent copying once
+    // the folder has files.
     path.shipment.folders = {""};
     return MountLocation{Kind::kEmpty};
   }
 
-  // Reads the shipment, or notes the obstacle.
+  // Reads the files into `path.shipment`. On failure, sets `path.obstacle` and returns false.
   bool Read(ProjectPath& path) {
     auto shipment = path.path.starts_with('~')
                         ? Result<Shipment>(Refusal("it is in a home folder, not in the project"))
@@ -360,6 +366,7 @@ class MountPlacer {
     }
   }
 
+  // Records that the service must run on the node that has the path. Finish adds the constraint.
   void Tie(const ProjectPath& path, const PathUse& use, const std::string& node_id) {
     const auto warn = [&](const std::string& text) {
       report_.warnings.push_back(use.Message(text));
@@ -444,7 +451,7 @@ class MountPlacer {
   std::map<std::string, ProjectPath> paths_;    // by SourceOf
   std::map<std::string, MountLocation> data_;   // the volumes and binds so far, by SourceOf
   std::map<std::string, std::string> writers_;  // a service's name for each writable source
-  // the ID of the node each service is tied to
+  // The ID of the node to which each service is tied.
   std::map<const pb::ServiceSpec*, std::string> ties_;
   std::set<const convert::Bind*> replaced_;  // the binds that shipments replace
   ShipmentSize shipped_;

@@ -52,7 +52,8 @@ void PrintNoticesOfStack(Invocation& run, const std::string& stack, const Plan& 
     WarnOfGateway(run);
 }
 
-// The hint names the target release, because the leader may roll back before the user follows it.
+// Returns a hint on how to undo the release `number`, or "". The hint names the target release,
+// because the leader may roll back before the user follows it.
 std::string UndoHint(Invocation& run, const std::string& stack, std::uint64_t number) {
   swarmd::v1::ListReleasesRequest request;
   request.set_stack(stack);

@@ -30,6 +30,7 @@ class ReleaseRun {
   const std::string& stack() const { return stack_; }
   // The release's number is 0 if the leader does not support releases.
   const std::optional<swarmd::v1::BeginReleaseResponse>& begun() const { return begun_; }
+  // Returns whether the leader runs the release, rather than this command.
   bool is_leaders() const { return is_leaders_; }
   // Returns false if the release is still running, or was superseded by another release. In those
   // cases no hint may suggest undoing or finishing it.
@@ -52,7 +53,8 @@ class ReleaseRun {
   bool has_ended_ = false;
 };
 
-// Removes from the plan's obsolete secrets and configs every object that a kept release needs.
+// Removes from the plan's obsolete secrets and configs every object that a release in the history
+// needs.
 Status SpareKeptPayloads(Client& client, Plan* plan);
 
 }  // namespace swarm::ctl

@@ -28,7 +28,8 @@
 namespace swarm::ctl {
 namespace {
 
-// Returns an error only if it makes no sense to go on with other objects.
+// Prints the outcome of one removal. Returns an error only if no manager answered, so that the
+// caller continues with the other objects after any other failure.
 Status ReportRemoval(Invocation& run, const char* kind, const std::string& name, Status status) {
   if (IsUnanswered(status)) return status;
   if (status.ok() || status.code() == Code::kNotFound) {
@@ -123,8 +124,8 @@ std::string NodeOfBind(Client& client, const pb::Service& service, const std::st
   return nodes.ok() && nodes->size() == 1 ? *nodes->begin() : "";
 }
 
-// Returns the sources of writable bind mounts that are not among `recorded`. With earlier defaults,
-// a project's relative sources cannot be distinguished from absolute sources.
+// Returns the sources of writable bind mounts that are not among `recorded`. With defaults before
+// version 3, a project's relative sources cannot be distinguished from absolute sources.
 std::vector<LocalVolume> UnrecordedBinds(Client& client, const pb::ListServicesResponse& own,
                                          const std::vector<LocalVolume>& recorded) {
   std::set<std::pair<std::string, std::string>> binds;  // the source, and the node's ID
@@ -264,7 +265,8 @@ Status DeleteVolumes(Invocation& run, const std::string& stack, const pb::ListSe
       status = run.client.CallService<LocalVolume>(LocalVolumesMethod("RemoveLocalVolume"), request)
                    .status();
     }
-    // A second run would find no mounts, so the hint has to name each remaining volume.
+    // A second `stack rm --volumes` would find no services and so no volumes. So the hint names a
+    // command for each remaining volume.
     if (!status.ok()) {
       status = status.WithMessage(
           absl::StrCat(Split(status.message(), '\n').front(),

@@ -99,8 +99,8 @@ class StackRollback {
     return CompleteRollbackPlan(std::move(services), state);
   }
 
-  // Returns the services that must stay because of their anonymous volumes: the reason, by service
-  // name.
+  // Finds the services that the rollback must not remove, because their anonymous volumes would be
+  // deleted. Returns the explanation for each, by service name.
   Result<std::map<std::string, std::string>> ServicesWithUnnamedVolumes(const ClusterState& state) {
     std::map<std::string, std::string> out;
     std::map<std::string, std::string> later;  // names of the services to be removed, by ID

@@ -6,7 +6,8 @@
 
 namespace swarm::ctl {
 
-// For --atomic under a leader that does not roll back. The result is always an error.
+// Rolls back a failed deployment with --atomic, if the leader does not do that itself. The result
+// is always an error.
 Status UndoDeployment(Invocation& run, ReleaseRun& failed, const Status& failure);
 
 }  // namespace swarm::ctl

@@ -16,8 +16,8 @@ inline bool IsProjectFile(const pb::Annotations& secret) {
 }
 
 // Mounts the shipment in the container at the target of `bind`. The caller removes the bind mount
-// only after all shipments are added, because until then it marks which files of other shipments
-// are hidden.
+// only after all shipments are added, because this function uses the container's mounts to skip the
+// files that another mount would hide.
 void AddShipment(const Shipment& shipment, const convert::Bind& bind, pb::ContainerSpec* container,
                  convert::Stack* stack);
 

@@ -1,4 +1,4 @@
-// What other commands share with `swarmctl stack`: the Compose files of the current folder.
+// Reads the Compose files of the current folder, for `swarmctl stack` and other commands.
 #pragma once
 
 #include <string>

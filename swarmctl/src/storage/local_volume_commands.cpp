@@ -292,7 +292,8 @@ Status CreateLocalVolume(Invocation& run, const pb::Annotations& annotations) {
     const auto equal = pair.find('=');
     if (equal == std::string::npos) return run.Misused("malformed opt: " + pair);
     const std::string key = Trim(pair.substr(0, equal));
-    // The flag's parser has split mount options such as o=addr=10.0.0.1,vers=4.
+    // The flag's parser has split mount options such as o=addr=10.0.0.1,vers=4 at the commas, so
+    // join them again.
     if (last_key == "o" && key != "o" && key != "type" && key != "device") {
       (*request.mutable_options())["o"] += "," + pair;
     } else {
@@ -340,7 +341,8 @@ Status RemoveLocalVolume(Invocation& run, const std::string& name) {
                             name, run.flags.Given("node") ? " --node " : "",
                             run.flags.String("node"), "`"));
   }
-  // In a script for an earlier release, the bare name means a cluster volume.
+  // With defaults before version 3, require --node. In scripts for earlier releases, a bare name
+  // means a cluster volume, so it must not delete local data.
   if (!run.flags.Given("node") && !ClusterKeepsData(run.client)) {
     SWARM_ASSIGN_OR_RETURN(const auto copies, CopiesNamed(run, name));
     return Bad(absl::StrCat(

@@ -10,7 +10,8 @@
 
 namespace swarm::ctl {
 
-// Returns the copies that match --node and `filters`, and prints the leader's warnings.
+// Returns the copies (one per volume and node) that match --node and `filters`, and prints the
+// leader's warnings.
 Result<std::vector<LocalVolume>> FindLocalVolumes(Invocation& run,
                                                   const pb::ListVolumesRequest::Filters& filters);
 void ShowLocalVolumes(Invocation& run, Form form, std::vector<LocalVolume> copies);

@@ -1,4 +1,5 @@
-// The calls about local volumes, and the words for them, that several commands share.
+// The calls, flags and messages about local volumes that several commands share. A "copy" is a
+// volume's data on one node.
 #pragma once
 
 #include <string>
@@ -21,7 +22,8 @@ inline constexpr const char* kLeaderWithoutVolumes =
 inline std::string LocalVolumesMethod(const std::string& name) {
   return "/swarmd.v1.LocalVolumes/" + name;
 }
-// Rewords the error of a leader that does not have the service. The code stays Unimplemented.
+// Rewords the error of a leader that lacks the RPC service LocalVolumes. The code stays
+// Unimplemented.
 Status ExplainedVolumeError(const Status& error);
 
 // Returns the whole list, joined from its parts.

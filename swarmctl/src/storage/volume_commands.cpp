@@ -19,7 +19,7 @@ using Access = pb::VolumeAccessMode;
 using Availability = pb::VolumeSpec;
 using Pairs = google::protobuf::Map<std::string, std::string>;
 
-// Words for the command line; the protocol's are longer.
+// The command line's words for the protocol's enum values.
 const std::map<std::string, Access::Scope> kScopes = {{"single", Access::SINGLE_NODE},
                                                       {"multi", Access::MULTI_NODE}};
 const std::map<std::string, Access::Sharing> kSharings = {{"none", Access::NONE},
@@ -97,7 +97,7 @@ Status ReadCapacity(Invocation& run, pb::VolumeSpec* spec) {
   return Status::Ok();
 }
 
-// KEY=SECRET, the secret by its name or id.
+// Each value of --secret is KEY=SECRET, where SECRET is a secret's name or ID.
 Status ReadSecrets(Invocation& run, pb::VolumeSpec* spec) {
   Pairs wanted;
   SWARM_RETURN_IF_ERROR(ReadPairs(run, "secret", &wanted));
@@ -222,7 +222,8 @@ Status ListVolumes(Invocation& run) {
   return Status::Ok();
 }
 
-// A name means the cluster volume if there is one, unless --node is given.
+// Calls `cluster` if `text` names a cluster volume and --node is not given. Otherwise calls
+// `local`.
 Status WithVolume(Invocation& run, const std::string& text,
                   Status (*local)(Invocation&, const std::string&),
                   const std::function<Status(const pb::Volume&)>& cluster) {

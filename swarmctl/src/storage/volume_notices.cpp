@@ -22,7 +22,7 @@ Result<std::shared_ptr<const ListVolumeNoticesResponse>> FetchVolumeNotices(
     Client& client, const std::vector<pb::Service>& services, bool refresh) {
   // The leader waits up to three seconds for nodes.
   constexpr Duration kNoticesTimeout = std::chrono::seconds(5);
-  // A request without services would ask for all.
+  // A request without services would return the notices of all services.
   if (services.empty()) return std::make_shared<const ListVolumeNoticesResponse>();
   swarmd::v1::ListVolumeNoticesRequest request;
   for (const pb::Service& service : services) request.add_service_ids(service.id());

@@ -13,8 +13,8 @@ namespace swarm::ctl {
 
 // Prints the notices for services that were just written, and warns if the leader does not keep
 // tasks with their data. Set `refresh` if the command has waited for the tasks, because their nodes
-// may then have new volumes. Skips the notices in `planned`, and the locations of `unchanged`
-// services.
+// may then have new volumes. Skips the notices in `planned`, which were printed already, and the
+// notices of kind HOME for the services in `unchanged`.
 void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh,
                         const std::vector<swarmd::v1::VolumeNotice>* planned = nullptr,
                         const std::set<std::string>& unchanged = {});
@@ -23,8 +23,8 @@ void PrintVolumeNotice(Invocation& run, const swarmd::v1::VolumeNotice& notice);
 // Prints only the faults that a table of tasks does not show.
 void PrintVolumeFaults(Invocation& run, const std::vector<pb::Service>& services);
 
-// Returns the notices for judging the services. Asks the leader only if a service has a local
-// volume.
+// Returns the notices instead of printing them, so that the caller can derive the services' states.
+// Asks the leader only if a service has a local volume.
 std::vector<::swarmd::v1::VolumeNotice> AskForVolumeNotices(
     Client& client, const std::vector<const pb::Service*>& services);
 

@@ -40,7 +40,8 @@ std::string_view Before(std::string_view text, std::string_view any_of) {
   return text.substr(0, text.find_first_of(any_of));
 }
 
-// Replaces the escapes of a value in double quotes. Unknown ones stay, as in "C:\dir" and "^\d+".
+// Replaces the escapes of a value in double quotes. Unknown escapes stay, as in "C:\dir" and
+// "^\d+".
 std::string Unescape(std::string_view text) {
   constexpr std::string_view kLetters = "abfnrtv\"\\";
   constexpr std::string_view kMeanings = "\a\b\f\n\r\t\v\"\\";
@@ -196,8 +197,8 @@ class EnvFileParser {
 
   std::string_view rest_;
   std::string_view statement_;
-  // Whether a quoted value has ended on this line. Another assignment may follow it, but a mere
-  // word would be lost.
+  // Whether a quoted value has ended on this line. Another assignment may follow it, but a bare
+  // word is an error, because it would be dropped silently.
   bool after_quote_ = false;
   const Lookup& outside_;
   Expansion* expansion_;

@@ -17,9 +17,9 @@ enum class EnvFormat {
   kRaw,      // `format: raw`: a value is the rest of its line
 };
 
-// Adds the variables of a file to `variables`, and replaces those that it has from earlier files.
-// A variable in a value is looked up in `outside` first, then in `variables`. A name without a
-// value takes that of `outside`, if there is one. An error begins with "file:line: ".
+// Adds the variables of a file to `variables`, and replaces those that it has from earlier files. A
+// variable in a value is looked up in `outside` first, then in `variables`. A name without a value
+// gets its value from `outside`, if it is set there. An error begins with "file:line: ".
 Status ReadEnvFile(std::string_view bytes, const std::string& file, EnvFormat format,
                    const Lookup& outside, Expansion* expansion, Variables* variables);
 

@@ -21,7 +21,7 @@ inline constexpr std::size_t kMaxExpandedBytes = std::size_t{64} << 20;
 // The most levels of ${A:-${B:-...}}.
 inline constexpr int kMaxNesting = 32;
 
-// What all interpolations of one project share.
+// The state that all interpolations of one project share.
 struct Expansion {
   // The variables that were used without a default and are not set. The caller warns of them.
   std::set<std::string> unset;
@@ -31,7 +31,7 @@ struct Expansion {
 
 // Replaces $NAME, ${NAME}, ${NAME:-default}, ${NAME-default}, ${NAME:?error}, ${NAME?error},
 // ${NAME:+other} and ${NAME+other}. $$ stands for $, and a $ before anything else is text. An error
-// does not say where the text stands.
+// does not include the position in the file.
 Result<std::string> Interpolate(std::string_view text, const Lookup& lookup, Expansion* expansion);
 
 // Calls `lookup` and counts the value against kMaxExpandedBytes.

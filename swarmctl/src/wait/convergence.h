@@ -1,4 +1,4 @@
-// The parts of a wait that the leader shares.
+// Imports the names from lib/model that swarmctl and the leader both use to wait for a service.
 #pragma once
 
 #include "manager/client.h"

@@ -42,7 +42,7 @@ Result<std::vector<std::string>> WhyTasksStay(Client& client,
     const auto old = slots.find({next.service_id(), next.slot()});
     const pb::TaskStatus& status = next.status();
     if (old == slots.end() || old->second->id() == next.id() || status.err().empty()) continue;
-    // Skip a task with the scheduler's label, which says that the old task is about to stop.
+    // Skip a replacement with kNeedsEndLabel, because its old task is about to be stopped.
     if (next.desired_state() > pb::RUNNING ||
         next.annotations().labels().contains(slots::kNeedsEndLabel)) {
       continue;

@@ -1,4 +1,4 @@
-// What becomes of the tasks of a drained node.
+// Waits for the tasks of a drained node to leave it, and explains why tasks stay.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Adds to a service's failure what the user needs next: the program's last logs, and a command.
+// Extends the error of a failed service with its task's last logs, and with hints.
 #pragma once
 
 #include <map>

@@ -22,8 +22,9 @@ TaskPtr SharedTask(const pb::Task& task) {
   return std::make_shared<const Task>(TaskFromProto(task));
 }
 
-// A node that is down may be the reason why a task does not stop. Also, if that node's tasks are
-// kept, a global or non-restartable task gets no standby task that would reveal the outage.
+// Returns whether judging the task requires knowing if its node is down. A down node may be the
+// reason why a task does not stop. And a global or non-restartable task on a down node may still
+// look alive, because it gets no standby task.
 bool MayBeOnDownNode(const Task& task) {
   const pb::TaskState state = task.status.state;
   if (task.desired_state > pb::COMPLETE) return state <= pb::RUNNING;

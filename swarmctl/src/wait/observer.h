@@ -39,7 +39,7 @@ class Observer {
   const bool removed_;
 
   Feed feed_;
-  bool complete_ = false;  // seen_ has every change that the feed has given
+  bool complete_ = false;  // whether seen_ includes every change taken from the feed
   Observation seen_;
   std::map<std::string, std::size_t> places_;  // indices into seen_.tasks, by task ID
   std::optional<SteadyTime> nodes_asked_;      // when seen_.nodes was listed

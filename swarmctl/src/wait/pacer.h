@@ -24,13 +24,15 @@ class Pacer {
     subject_ = kind_ + (" " + name);
     progress_ = std::move(progress);
   }
-  // From this call on, an interrupt ends only the wait.
+  // Starts to catch Ctrl-C, which from now on ends the wait with an error instead of killing
+  // swarmctl. Fails after an interrupt or the timeout, so a loop may also call it as a check.
   Status Begin() { return Pause(Duration::zero()); }
   // Pauses for at least `least`, and longer after a poll that kept the manager busy.
   Status Rest(Duration least, Duration look_took);
 
   // Returns OK if the manager may come back, so that the loop should go on after this error.
   Status Tolerate(const Status& error);
+  // Call it after a successful poll. It restarts the time for which Tolerate accepts errors.
   void Answered() { silent_since_.reset(); }
 
  private:

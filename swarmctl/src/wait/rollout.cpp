@@ -32,7 +32,8 @@ constexpr Duration kPauseInPipe = std::chrono::seconds(10);
 
 class RolloutDisplay {
  public:
-  // With `at_once`, a pipe gets the current state of each service without the initial pause.
+  // With `at_once`, output that is not a terminal gets each service's state at once, instead of
+  // after kPauseInPipe.
   RolloutDisplay(Invocation& run, std::string stack, bool at_once)
       : run_(run),
         stack_(std::move(stack)),
@@ -75,7 +76,7 @@ class RolloutDisplay {
     run_.Flush();
   }
 
-  // The other failures are printed when the display ends.
+  // The destructor prints the other failures.
   Status TakeLastFailure() {
     if (failures_.empty()) return {Code::kAborted, "the release has failed"};
     Status last = std::move(failures_.back());
@@ -89,7 +90,8 @@ class RolloutDisplay {
   }
 
  private:
-  // A pipe gets each new reason for waiting at once, and mere progress only now and then.
+  // For output that is not a terminal: a new reason for waiting is printed at once, and other
+  // progress at most once per kPauseInPipe.
   bool IsWorthALine(const RolloutProgress::Waiting& waiting) {
     const SteadyTime now = run_.environment.steady();
     SteadyTime& last =
@@ -179,7 +181,7 @@ Status ObserveWatched(Invocation& run, rollout::Rollout& steps) {
 
 Result<RolloutProgress> NextProgress(Invocation& run, Pacer& pacer,
                                      const swarmd::v1::WatchReleaseRequest& request) {
-  // The leader answers within a second. The rest is for an election.
+  // The leader answers within a second. The remaining time allows for an election.
   constexpr Duration kAnswerTimeout = std::chrono::seconds(30);
   const SteadyTime end = run.environment.steady() + kAnswerTimeout;
   SWARM_ASSIGN_OR_RETURN(const auto answer,

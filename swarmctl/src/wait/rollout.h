@@ -16,7 +16,8 @@ struct RolloutEnd {
   Status status;
   bool superseded = false;
 };
-// An error means that the rollout's outcome is unknown. `id` may be empty.
+// An error means that the rollout's outcome is unknown. With an empty `id`, it watches the stack's
+// current rollout.
 Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id);
 
 }  // namespace swarm::ctl
