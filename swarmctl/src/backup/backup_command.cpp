@@ -37,7 +37,7 @@ Status CheckMayReplace(FileSystem& files, const std::string& path, const backup:
               "file, or move this one away"};
 }
 
-Status WithAdvice(const Status& why, bool local) {
+Status WithBackupAdvice(const Status& why, bool local) {
   if (why.code() == Code::kUnimplemented) {
     return {Code::kFailedPrecondition,
             local ? "this manager cannot make backups: it needs swarmd with the backup plugin"
@@ -63,7 +63,7 @@ Result<swarmd::v1::BackupHeader> Download(Invocation& run, const backup::Key& ke
   std::uint64_t size = 0;
   for (bool last = false; !last;) {
     const Answers::Message message = answers.Next();
-    if (!message.ok()) return WithAdvice(message.status(), local);
+    if (!message.ok()) return WithBackupAdvice(message.status(), local);
     if (!*message)
       return Status(Code::kUnavailable, "the manager sent an incomplete backup; try again");
     SWARM_ASSIGN_OR_RETURN(const auto piece, (*message)->As<swarmd::v1::BackupPiece>());
@@ -96,19 +96,19 @@ Status BackUp(Invocation& run) {
     return run.Misused("the backup and its key must be different files");
 
   const std::unique_ptr<FileSystem> files = runtime::MakeLinuxFileSystem();
-  const bool known = files->Exists(key_path);
-  SWARM_ASSIGN_OR_RETURN(const backup::Key key, known ? backup::ReadKey(*files, key_path)
-                                                      : Result<backup::Key>(backup::NewKey()));
+  const bool key_exists = files->Exists(key_path);
+  SWARM_ASSIGN_OR_RETURN(const backup::Key key, key_exists ? backup::ReadKey(*files, key_path)
+                                                           : Result<backup::Key>(backup::NewKey()));
   SWARM_RETURN_IF_ERROR(CheckMayReplace(*files, path, key, key_path));
   const std::string partial = target.string() + ".partial" + std::to_string(getpid());
   SWARM_ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
                          files->Open(partial, {.mode = OpenMode::kCreateExclusive}));
   const Result<swarmd::v1::BackupHeader> header = Download(run, key, *file);
   Status status = header.status();
-  if (status.ok() && !known && files->Exists(key_path))
+  if (status.ok() && !key_exists && files->Exists(key_path))
     status = {Code::kAborted,
               "another command has written " + key_path + " in the meantime; try again"};
-  if (status.ok() && !known)
+  if (status.ok() && !key_exists)
     status = WriteFileAtomically(*files, key_path, backup::FormatKey(key) + "\n", 0600);
   if (status.ok()) status = files->Rename(partial, target.string());
   if (!status.ok()) {
@@ -119,7 +119,7 @@ Status BackUp(Invocation& run) {
   run.out += "Wrote " + std::to_string(header->objects()) + " objects of cluster " +
              Escaped(header->cluster_id()) + " to " + Escaped(path) + " (" +
              IecBytes(file_size(target, ignored)) + ").\n";
-  if (!known) {
+  if (!key_exists) {
     run.out += "Its key is in " + Escaped(key_path) +
                ". Store a copy of the key separately from the backup: a restore needs both.\n";
   }

@@ -60,15 +60,15 @@ Result<BackupRequest> BackupRequestOf(Invocation& run, std::size_t files = 0) {
   // Only an administrator is shown the address of the repository.
   const bool is_admin = !coverage.repository().empty();
   std::set<std::string> stacks;
-  const bool names_backup = request.name().empty() && !request.id().empty();
+  const bool has_only_id = request.name().empty() && !request.id().empty();
   for (const BackupCoverage::Item& item : coverage.items()) {
-    if (request.name().empty() ? !is_admin && !names_backup : item.name() == request.name())
+    if (request.name().empty() ? !is_admin && !has_only_id : item.name() == request.name())
       stacks.insert(item.stack());
   }
   if (stacks.empty() && !is_admin) {
     SWARM_ASSIGN_OR_RETURN(const auto backups, BackupsNamed(run, request.name()));
     for (const Backup& backup : backups) {
-      if (!names_backup || backup.id() == request.id()) stacks.insert(backup.stack());
+      if (!has_only_id || backup.id() == request.id()) stacks.insert(backup.stack());
     }
   }
   if (stacks.size() == 1) request.set_stack(*stacks.begin());
@@ -173,14 +173,14 @@ Status ListBackupCoverage(Invocation& run) {
 }
 
 Status RestoreFromBackup(Invocation& run) {
-  const bool names_one = !run.arguments.empty() || run.flags.Given("id");
-  const bool needs_one = run.flags.Given("as") || run.flags.Given("path");
+  const bool names_volume = !run.arguments.empty() || run.flags.Given("id");
+  const bool needs_volume = run.flags.Given("as") || run.flags.Given("path");
   const bool with_services = run.flags.Bool("services");
-  if (with_services && (names_one || needs_one || !run.flags.Given("stack")))
+  if (with_services && (names_volume || needs_volume || !run.flags.Given("stack")))
     return run.Misused("--services needs --stack, and takes no volume");
-  if (!names_one && (needs_one || !run.flags.Given("stack")))
-    return run.Misused(needs_one ? "--as and --path need the name of one volume"
-                                 : "name a volume, or a stack with --stack");
+  if (!names_volume && (needs_volume || !run.flags.Given("stack")))
+    return run.Misused(needs_volume ? "--as and --path need the name of one volume"
+                                    : "name a volume, or a stack with --stack");
   if (with_services) SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "--services"));
   SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
   request.set_new_name(run.flags.String("as"));

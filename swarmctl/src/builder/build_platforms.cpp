@@ -11,7 +11,7 @@
 namespace swarm::ctl {
 namespace {
 
-std::string AsBuildersSpell(const std::string& machine) {
+std::string BuilderArchitectureName(const std::string& machine) {
   static const std::map<std::string, std::string> kNames = {
       {"x86_64", "amd64"},  {"aarch64", "arm64"}, {"i686", "386"},           {"armv6l", "arm/v6"},
       {"armv7l", "arm/v7"}, {"armv8l", "arm/v7"}, {"loongarch64", "loong64"}};
@@ -24,11 +24,12 @@ std::string AsBuildersSpell(const std::string& machine) {
 std::string ThisMachinesPlatform() {
   utsname names{};
   uname(&names);
-  return "linux/" + AsBuildersSpell(names.machine);
+  return "linux/" + BuilderArchitectureName(names.machine);
 }
 
 std::string ArchitectureIn(const std::string& platform) {
-  const std::string rest = AsBuildersSpell(base::ToLower(platform.substr(platform.find('/') + 1)));
+  const std::string rest =
+      BuilderArchitectureName(base::ToLower(platform.substr(platform.find('/') + 1)));
   return rest.substr(0, rest.find('/'));
 }
 
@@ -49,7 +50,7 @@ std::set<std::string> PlatformsToBuild(const std::vector<std::string>& listed,
         (constraints.ok() && !constraint::Match(*constraints, node)) ||
         (!placement.platforms().empty() && !constraint::HasPlatform(placement, node)))
       continue;
-    if (listed.empty()) out.insert("linux/" + AsBuildersSpell(own.architecture()));
+    if (listed.empty()) out.insert("linux/" + BuilderArchitectureName(own.architecture()));
     for (const std::string& platform : listed) {
       if (platform.starts_with("windows") ||
           ArchitectureIn(platform) != ArchitectureIn(own.architecture()))

@@ -165,8 +165,10 @@ Result<std::string> RunBuildah(Invocation& run, Builder builder, convert::Build 
   };
   if (file && write(file.get(), registries.data(), registries.size()) == std::ssize(registries))
     command.variables.push_back("CONTAINERS_REGISTRIES_CONF=" + path);
-  const bool unknown = text.empty() && !build.no_cache && !build.context.starts_with('/');
-  const Status status = unknown ? BuildRemoteContext(run, command) : RunBuilder(run, command);
+  const bool is_remote_dockerfile =
+      text.empty() && !build.no_cache && !build.context.starts_with('/');
+  const Status status =
+      is_remote_dockerfile ? BuildRemoteContext(run, command) : RunBuilder(run, command);
   if (!status.ok()) return Status(status.code(), status.message() + adapted.hints);
   return foreign ? adapted.base : "";
 }

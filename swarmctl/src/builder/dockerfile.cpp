@@ -187,12 +187,12 @@ AdaptedDockerfile AdaptToBuildah(const std::string& text, const convert::Build& 
     }
     out.text += instruction.text;
     if (instruction.keyword != "FROM") continue;
-    const bool is_alone =
+    const bool is_empty_stage =
         i + 1 == all.size() || all[i + 1].keyword.empty() || all[i + 1].keyword == "FROM";
     if (!foreign_platform.empty()) {
       // Without this label, the cache reuses another platform's steps if the base is the same.
       absl::StrAppend(&out.text, "\nLABEL swarmd.platform=", foreign_platform, "\n");
-    } else if (is_alone && !build.labels.empty()) {
+    } else if (is_empty_stage && !build.labels.empty()) {
       // With --label, a stage without steps would yield a new image on every build.
       out.text += "\nLABEL swarmd.stage=empty\n";
     }

@@ -153,7 +153,8 @@ class StackImages::Impl {
     SWARM_RETURN_IF_ERROR(CheckImageFlags(run_));
     for (ServiceImage& service : services_) {
       if (service.stored != nullptr) KeepLogin(*service.stored, service.spec);
-      if (service.build != nullptr) SWARM_RETURN_IF_ERROR(About(service, PlanBuild(service)));
+      if (service.build != nullptr)
+        SWARM_RETURN_IF_ERROR(WithServiceContext(service, PlanBuild(service)));
     }
     FindProviders();
     std::set<ImageQuery> queries;
@@ -219,7 +220,7 @@ class StackImages::Impl {
   }
 
  private:
-  static Status About(const ServiceImage& service, const Status& status) {
+  static Status WithServiceContext(const ServiceImage& service, const Status& status) {
     if (status.ok()) return status;
     return status.WithContext(service.build->place + ": " + service.subject());
   }
@@ -227,7 +228,7 @@ class StackImages::Impl {
     return (service.provider != nullptr ? *service.provider : service).source ==
            ImageSource::kBuild;
   }
-  bool IsForced(const ServiceImage& service) const {
+  bool IsBuildForced(const ServiceImage& service) const {
     return run_.flags.Bool("build") || service.build->image.empty() ||
            service.build->pull_policy == "build";
   }
@@ -369,7 +370,7 @@ class StackImages::Impl {
       service.query = ImageQuery{service.image(), login, ""};
     }
     if (service.source != ImageSource::kBuild) return Status::Ok();
-    const bool may_be_pulled = !IsForced(service) && !KeepsRunningBuilds(service) &&
+    const bool may_be_pulled = !IsBuildForced(service) && !KeepsRunningBuilds(service) &&
                                service.build->pull_policy != "never" && ResolveMode() != "never" &&
                                LoadedDigest(service.name).empty();
     if (!service.pushed && !may_be_pulled) return Status::Ok();
@@ -413,7 +414,7 @@ class StackImages::Impl {
     const Result<RegistryImage>& answer = answers_.at(*service.query);
     service.takes_tag =
         answer.ok() ? answer->label == service.name : answer.status().code() == Code::kNotFound;
-    if (IsForced(service) || KeepsRunningBuilds(service)) return Status::Ok();
+    if (IsBuildForced(service) || KeepsRunningBuilds(service)) return Status::Ok();
     const bool pulls = answer.ok() && PrefersPull(service.build->pull_policy);
     // Docker Hub answers with unclear errors for names that are only meant for local builds. So a
     // registry's error prevents a build only if the image would be pushed.
@@ -517,7 +518,8 @@ class StackImages::Impl {
   Result<BuiltImage> BuildWithBases(const ServiceImage& service, std::string platform,
                                     std::size_t depth) {
     if (depth == services_.size())
-      return About(service, {Code::kInvalidArgument, "its additional_contexts form a cycle"});
+      return WithServiceContext(service,
+                                {Code::kInvalidArgument, "its additional_contexts form a cycle"});
     const bool listed = !service.build->platforms.empty();
     if (listed && !service.platforms.contains(platform)) platform = *service.platforms.begin();
     for (const ServiceImage* base : service.bases) {
@@ -526,20 +528,21 @@ class StackImages::Impl {
     }
     // With --platform, builders may ignore their local base images, so omit the flag where
     // possible.
-    const bool by_default = !listed && platforms_.size() == 1 && IsOfThisMachine(platform);
-    Result<BuiltImage> built = BuildOnce(service, by_default ? "" : platform);
-    const auto misses = [&] {
+    const bool omits_platform = !listed && platforms_.size() == 1 && IsOfThisMachine(platform);
+    Result<BuiltImage> built = BuildOnce(service, omits_platform ? "" : platform);
+    const auto has_wrong_architecture = [&] {
       return built.ok() && platform.starts_with("linux/") &&
              built->platform.architecture != ArchitectureIn(platform);
     };
-    if (by_default && misses()) built = BuildOnce(service, platform);
+    if (omits_platform && has_wrong_architecture()) built = BuildOnce(service, platform);
     // Retry without the cache: without BuildKit, docker's cache mixes up the platforms of FROM
     // scratch.
-    if (**builder_ == Builder::kDocker && misses()) built = BuildOnce(service, platform, true);
+    if (**builder_ == Builder::kDocker && has_wrong_architecture())
+      built = BuildOnce(service, platform, true);
     if (!listed && built.ok() && !built->wrong_base.empty())
       built = Status(Code::kFailedPrecondition,
                      "its base image " + built->wrong_base + " is not for " + platform);
-    if (misses())
+    if (has_wrong_architecture())
       built = Status(Code::kFailedPrecondition, ProgramOf(**builder_) + " made an image for " +
                                                     built->platform.architecture +
                                                     ", and the nodes need " + platform);
@@ -551,7 +554,8 @@ class StackImages::Impl {
              "`apt install qemu-user-static`; or build on such a machine, or give the service "
              "another `platform`";
     }
-    return About(service, {built.status().code(), "building " + service.name + " failed: " + why});
+    return WithServiceContext(
+        service, {built.status().code(), "building " + service.name + " failed: " + why});
   }
 
   // Services with the same build and name share the image, also with no_cache.
@@ -594,7 +598,7 @@ class StackImages::Impl {
     const auto image = service.pushed ? Push(service, id, ids) : Load(service, id, ids);
     const std::string step = service.pushed ? "pushing " : "loading ";
     SWARM_RETURN_IF_ERROR(
-        About(service, image.status().WithContext(step + service.name + " failed")));
+        WithServiceContext(service, image.status().WithContext(step + service.name + " failed")));
     ReplaceImage(service, *image, platforms);
     return Status::Ok();
   }

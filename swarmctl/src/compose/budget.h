@@ -12,7 +12,7 @@ inline constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;
 // The number of documents that are merged. A file counts each time it is included.
 inline constexpr std::size_t kMaxDocuments = 1'000;
 // The length of a chain of `include` or of `extends`.
-inline constexpr std::size_t kMaxChain = 50;
+inline constexpr std::size_t kMaxChainLength = 50;
 inline constexpr std::size_t kMaxPorts = 100'000;
 inline constexpr std::size_t kMaxNameBytes = 255;
 

@@ -63,7 +63,8 @@ Status AddDefaults(Node* root, const Scope& scope, Context* context) {
   return Status::Ok();
 }
 
-Status InlineOwnVariables(Node* root, const Scope& scope, const Scope& outer, Context* context) {
+Status InlineIncludedVariables(Node* root, const Scope& scope, const Scope& outer,
+                               Context* context) {
   for (const char* kind : {"secrets", "configs"}) {
     Node* objects = root->Find(kind);
     if (!objects) continue;

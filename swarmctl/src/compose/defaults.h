@@ -11,6 +11,7 @@ Status AddDefaults(Node* root, const Scope& scope, Context* context);
 
 // A secret or config of an included project may take its value from a variable that the including
 // project (`outer`) lacks. This function stores such a value as the object's `content`.
-Status InlineOwnVariables(Node* root, const Scope& scope, const Scope& outer, Context* context);
+Status InlineIncludedVariables(Node* root, const Scope& scope, const Scope& outer,
+                               Context* context);
 
 }  // namespace swarm::ctl::compose

@@ -52,9 +52,9 @@ Status Extender::Resolve(const std::string& name, ServiceSet* set, std::size_t d
   }
   const std::optional<Node> extends = TakeEntry(service.node, "extends");
   if (!extends || extends->kind == Kind::kNull) return Status::Ok();
-  if (depth >= kMaxChain) {
+  if (depth >= kMaxChainLength) {
     return ErrorAt(extends->place, "services extend each other at most " +
-                                       std::to_string(kMaxChain) + " levels deep");
+                                       std::to_string(kMaxChainLength) + " levels deep");
   }
   const Node& wanted = *extends->Find("service");
   const Node* file = extends->Find("file");

@@ -45,9 +45,9 @@ Result<Node> Loader::LoadIncluded(const Node& include, const Scope& outer) {
                                       base::Join(std::vector(again, including_.end()), ", ") +
                                       ", " + first);
   }
-  if (including_.size() >= kMaxChain) {
-    return ErrorAt(include.place, "files include each other at most " + std::to_string(kMaxChain) +
-                                      " levels deep");
+  if (including_.size() >= kMaxChainLength) {
+    return ErrorAt(include.place, "files include each other at most " +
+                                      std::to_string(kMaxChainLength) + " levels deep");
   }
   std::vector<Node> documents;
   for (const Node& path : paths) {
@@ -68,7 +68,7 @@ Result<Node> Loader::LoadIncluded(const Node& include, const Scope& outer) {
   including_.push_back(first);
   SWARM_ASSIGN_OR_RETURN(Node root, Load(std::move(documents), scope));
   including_.pop_back();
-  SWARM_RETURN_IF_ERROR(InlineOwnVariables(&root, scope, outer, context_));
+  SWARM_RETURN_IF_ERROR(InlineIncludedVariables(&root, scope, outer, context_));
   return root;
 }
 

@@ -44,7 +44,7 @@ Status CheckName(const Entry& entry, const Schema& schema, const std::string& wh
 
 // An unset variable leaves an empty text. Where a number or a word is expected, that counts as no
 // value.
-bool SaysNothing(const Node& node, const Key& key) {
+bool CountsAsAbsent(const Node& node, const Key& key) {
   if (node.kind != Kind::kScalar || !node.scalar.empty()) return node.kind == Kind::kNull;
   return key.shape == Shape::kWord || key.shape == Shape::kCpus || key.shape == Shape::kMode ||
          key.shape == Shape::kNumber || key.shape == Shape::kDuration || key.shape == Shape::kSize;
@@ -72,9 +72,9 @@ void WrapInMap(Node* node, std::string_view key) {
 
 // Checks values against the schema and converts them to long form. Each method handles the shapes
 // after which it is named. `what` is the dotted path of the key, for messages.
-class Shaper {
+class LongFormConverter {
  public:
-  Shaper(const Scope& scope, Context* context) : scope_(scope), context_(context) {}
+  LongFormConverter(const Scope& scope, Context* context) : scope_(scope), context_(context) {}
 
   Status Map(Node* map, const Schema& schema, const std::string& what) {
     if (map->kind == Kind::kScalar && !schema.short_key.empty()) WrapInMap(map, schema.short_key);
@@ -88,7 +88,7 @@ class Shaper {
     for (Entry& entry : map->entries) {
       const Schema* key = schema.Find(entry.key);
       if (!key && !IsExtension(entry.key)) return UnknownKey(entry, schema, what);
-      if (key && SaysNothing(entry.value, *key)) {
+      if (key && CountsAsAbsent(entry.value, *key)) {
         if (entry.value.tag.empty() && key->merging != Merging::kWhole) continue;
         entry.value = EmptyNode(Kind::kNull, entry.place);
         entry.value.tag = kResetTag;
@@ -358,7 +358,7 @@ class Shaper {
 
 Status ToLongForm(Node* map, const Schema& schema, const std::string& what, const Scope& scope,
                   Context* context) {
-  return Shaper(scope, context).Map(map, schema, what);
+  return LongFormConverter(scope, context).Map(map, schema, what);
 }
 
 Result<Node> LongPorts(const Node& list, const std::string& what) {
@@ -366,7 +366,7 @@ Result<Node> LongPorts(const Node& list, const std::string& what) {
   Context context;
   Node ports = list;
   const Schema& key = *FileSchema().Find("services")->Find("ports");
-  SWARM_RETURN_IF_ERROR(Shaper(scope, &context).Value(&ports, key, what));
+  SWARM_RETURN_IF_ERROR(LongFormConverter(scope, &context).Value(&ports, key, what));
   return ports;
 }
 

@@ -38,7 +38,7 @@ PortTexts SplitPort(std::string text) {
   return out;
 }
 
-Status NoPort(const Node& item, const PortTexts& texts) {
+Status InvalidPortError(const Node& item, const PortTexts& texts) {
   const std::string both = texts.published + (texts.published.empty() ? "" : ":") + texts.target;
   return ErrorAt(item.place,
                  "\"" + (item.kind == Kind::kMap ? both : item.scalar) +
@@ -69,7 +69,7 @@ Status AppendPorts(const Node& item, Budget* budget, std::vector<Node>* out) {
                               ? PortTexts{ScalarOf(item, "host_ip"), ScalarOf(item, "published"),
                                           ScalarOf(item, "target"), ScalarOf(item, "protocol")}
                               : SplitPort(item.scalar);
-  const Status invalid = NoPort(item, texts);
+  const Status invalid = InvalidPortError(item, texts);
   SWARM_ASSIGN_OR_RETURN(
       const PortRange published,
       ParsePortRange(texts.published.empty() ? "0" : texts.published, place, invalid));

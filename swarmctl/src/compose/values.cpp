@@ -76,7 +76,7 @@ Status CheckSize(Node* node, const Key& key, const std::string& what) {
 }
 
 // The parsers of flags put advice on a second line, but an error about a file has one line.
-Status Explained(const Status& status, const Node& node, const std::string& what) {
+Status AsFileError(const Status& status, const Node& node, const std::string& what) {
   if (status.ok()) return status;
   return ErrorAt(node.place, what + ": " + base::Join(base::Split(status.message(), '\n'), "; "));
 }
@@ -128,16 +128,16 @@ Status CheckScalar(Node* node, const Key& key, const std::string& what, Context*
   if (key.shape == Shape::kWord) return CheckWord(*node, key, what);
   if (node->kind != Kind::kScalar) return WrongShape(*node, what, "a text");
   if (key.shape == Shape::kCpus)
-    return Explained(ParseNanoCpus(node->scalar).status(), *node, what);
+    return AsFileError(ParseNanoCpus(node->scalar).status(), *node, what);
   if (key.shape != Shape::kDuration) return Status::Ok();
-  return Explained(gotext::ParseDuration(node->scalar).status(), *node, what);
+  return AsFileError(gotext::ParseDuration(node->scalar).status(), *node, what);
 }
 
 void KeepAsText(Node* scalar, Context* context) {
-  const std::string dockers = DecimalText(*scalar);
-  if (dockers != scalar->scalar) {
+  const std::string docker_spelling = DecimalText(*scalar);
+  if (docker_spelling != scalar->scalar) {
     context->Warn(scalar->place, scalar->scalar + " is kept as written, but Docker reads it as " +
-                                     dockers + "; put it in quotes");
+                                     docker_spelling + "; put it in quotes");
   }
   scalar->quoted = true;
 }

@@ -12,20 +12,20 @@ Result<std::vector<std::string>> SplitCommand(const std::string& text) {
   const bool has_comments = base::Trim(text).find('\n') != std::string_view::npos;
   std::vector<std::string> out;
   std::string word;
-  bool begun = false;
+  bool in_word = false;
   char quote = '\0';
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
-    if (has_comments && c == '#' && !begun) {
+    if (has_comments && c == '#' && !in_word) {
       i = std::min(text.find('\n', i), text.size());
       continue;
     }
     if (quote == '\0' && std::isspace(static_cast<unsigned char>(c)) != 0) {
-      if (begun) out.push_back(std::exchange(word, ""));
-      begun = false;
+      if (in_word) out.push_back(std::exchange(word, ""));
+      in_word = false;
       continue;
     }
-    begun = true;
+    in_word = true;
     if (quote == '\0' && (c == '"' || c == '\'')) {
       quote = c;
     } else if (c == quote) {
@@ -39,7 +39,7 @@ Result<std::vector<std::string>> SplitCommand(const std::string& text) {
   if (quote != '\0') {
     return Status(Code::kInvalidArgument, "a quote is never closed in the command: " + text);
   }
-  if (begun) out.push_back(std::move(word));
+  if (in_word) out.push_back(std::move(word));
   return out;
 }
 

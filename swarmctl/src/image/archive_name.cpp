@@ -29,7 +29,7 @@ std::string NameAt(const nlohmann::json& file, const char* list, const char* nam
 }
 
 std::string ReadName(archive* reader) {
-  std::string of_layout;
+  std::string oci_name;
   archive_entry* entry = nullptr;
   while (archive_read_next_header(reader, &entry) == ARCHIVE_OK) {
     const char* stored = archive_entry_pathname(entry);
@@ -39,19 +39,20 @@ std::string ReadName(archive* reader) {
     if ((path != "manifest.json" && path != "index.json") || size <= 0 || size > kMaxListBytes) {
       continue;
     }
-    const bool of_docker = path == "manifest.json";
+    const bool is_docker_manifest = path == "manifest.json";
     std::string text(static_cast<std::size_t>(size), '\0');
     if (archive_read_data(reader, text.data(), text.size()) != size) return "";
     const auto file = nlohmann::json::parse(text, nullptr, false);
-    if (of_docker) return file.size() == 1 ? NameAt(file, "/0/RepoTags", "/0/RepoTags/0") : "";
-    of_layout = NameAt(file, "/manifests", "/manifests/0/annotations/io.containerd.image.name");
-    if (!of_layout.empty()) continue;
-    of_layout =
+    if (is_docker_manifest)
+      return file.size() == 1 ? NameAt(file, "/0/RepoTags", "/0/RepoTags/0") : "";
+    oci_name = NameAt(file, "/manifests", "/manifests/0/annotations/io.containerd.image.name");
+    if (!oci_name.empty()) continue;
+    oci_name =
         NameAt(file, "/manifests", "/manifests/0/annotations/org.opencontainers.image.ref.name");
     // This annotation is often only a tag, which is not a usable name.
-    if (of_layout.find_first_of(":/") == std::string::npos) of_layout.clear();
+    if (oci_name.find_first_of(":/") == std::string::npos) oci_name.clear();
   }
-  return of_layout;
+  return oci_name;
 }
 
 }  // namespace

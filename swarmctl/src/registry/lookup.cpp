@@ -122,13 +122,14 @@ ImageAnswers LookUpImages(const std::set<ImageQuery>& queries, Duration timeout)
     lookups.emplace_back(new Lookup{client, clock, last_answer, query, *reference, *login});
     loop->Post([lookup = lookups.back().get()] { lookup->Begin(); });
   }
-  const Status silent(Code::kDeadlineExceeded,
-                      "it did not answer within " + gotext::FormatDuration(timeout));
+  const Status timeout_error(Code::kDeadlineExceeded,
+                             "it did not answer within " + gotext::FormatDuration(timeout));
   const auto time_left = [&] { return last_answer.load() + timeout - clock.SteadyNow(); };
   for (const auto& lookup : lookups) {
     bool answered = lookup->answer.Wait(Duration::zero());
     while (!answered && time_left() > Duration::zero()) answered = lookup->answer.Wait(time_left());
-    out.emplace(lookup->query, answered ? lookup->answer.Take() : Result<RegistryImage>(silent));
+    out.emplace(lookup->query,
+                answered ? lookup->answer.Take() : Result<RegistryImage>(timeout_error));
   }
   loop->Stop();
   return out;

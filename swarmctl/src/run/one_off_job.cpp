@@ -48,18 +48,18 @@ Status ListCopiesOf(Client& client, const pb::Service& service, Replica* replica
   for (const LocalVolume& copy : listed->volumes()) {
     const NodeVolume& volume = copy.volume();
     // The leader knows nothing of a service that is not deployed, so check its mounts here.
-    const bool borrows =
+    const bool mounts_by_name =
         service.id().empty() && std::ranges::count(service.spec().task().container().mounts(),
                                                    volume.name(), &pb::Mount::source) > 0;
-    const bool uses =
-        borrows || std::ranges::count(copy.services(), service.spec().annotations().name()) > 0;
+    const bool uses = mounts_by_name ||
+                      std::ranges::count(copy.services(), service.spec().annotations().name()) > 0;
     if (!uses || copy.state() == LocalVolume::SET_ASIDE) continue;
     // A folder that the service only reads, or reaches through a share, does not tie it to a node.
-    const bool ties =
+    const bool ties_to_node =
         !volume.probe().shared() &&
-        (borrows || std::ranges::count(copy.claims(), service.spec().annotations().name(),
-                                       &LocalVolume::Claim::service) > 0);
-    if (volume.kind() == NodeVolume::FOLDER && !ties) continue;
+        (mounts_by_name || std::ranges::count(copy.claims(), service.spec().annotations().name(),
+                                              &LocalVolume::Claim::service) > 0);
+    if (volume.kind() == NodeVolume::FOLDER && !ties_to_node) continue;
     if (volume.has_slot()) {
       replica->unshared_paths.insert(volume.slot().target());
     } else if (volumes::IsOnLocalDisk(volume.driver(), volume.options())) {
@@ -74,8 +74,8 @@ enum class Holder : std::uint8_t { kThisService, kOtherService, kJob, kNobody };
 // Returns whose data the volume copy holds, and in which slot. Another service's claim takes
 // precedence over a job's claim.
 std::pair<Holder, std::uint64_t> HolderOf(const LocalVolume& copy, const pb::Service& service) {
-  const bool from_one = service.spec().has_replicated();
-  std::pair<Holder, std::uint64_t> best(Holder::kNobody, from_one ? 1 : 0);
+  const bool slots_start_at_one = service.spec().has_replicated();
+  std::pair<Holder, std::uint64_t> best(Holder::kNobody, slots_start_at_one ? 1 : 0);
   for (const LocalVolume::Claim& claim : copy.claims()) {
     if (claim.slots().empty() && !claim.global()) continue;
     if (claim.service() == service.spec().annotations().name() && !claim.job()) {
@@ -87,7 +87,7 @@ std::pair<Holder, std::uint64_t> HolderOf(const LocalVolume& copy, const pb::Ser
 }
 
 // Returns the service's tasks. If it is not deployed, returns the tasks of its stack instead.
-Result<std::vector<pb::Task>> TasksToJoin(Client& client, const pb::Service& service) {
+Result<std::vector<pb::Task>> TasksToRunBeside(Client& client, const pb::Service& service) {
   pb::ListTasksRequest::Filters filters;
   if (service.id().empty()) {
     SWARM_ASSIGN_OR_RETURN(const auto stack, ServicesOf(client, StackOf(service)));
@@ -119,7 +119,7 @@ Result<std::optional<pb::Node>> NodeOfService(Client& client, const pb::Service&
   };
   const bool follows_mounts = !service.id().empty() && std::ranges::any_of(mounts, is_of_node);
   if (!follows_mounts && !project::HasNodeLabel(service.spec())) return std::optional<pb::Node>();
-  SWARM_ASSIGN_OR_RETURN(auto tasks, TasksToJoin(client, service));
+  SWARM_ASSIGN_OR_RETURN(auto tasks, TasksToRunBeside(client, service));
   std::ranges::sort(tasks, {}, [](const pb::Task& task) {
     return std::pair(task.status().state() != pb::RUNNING, -task.meta().created_at().seconds());
   });
@@ -175,7 +175,7 @@ Status ExpandAsReplica(const pb::Service& service, const Replica& replica,
   return Status::Ok();
 }
 
-Status OutOfReach(const LocalVolume& copy, const std::string& why) {
+Status DataUnavailableError(const LocalVolume& copy, const std::string& why) {
   const char* noun = copy.volume().kind() == NodeVolume::FOLDER ? "folder " : "volume ";
   return {Code::kFailedPrecondition, noun + copy.volume().name() + " is on node " +
                                          HostOfCopy(copy) + ", " + why +
@@ -191,13 +191,15 @@ Status CheckNodeHasVolume(const Replica& replica, const std::string& name) {
     if (copy.node_id() != replica.node->id()) {
       elsewhere = &copy;
     } else {
-      return copy.state() == LocalVolume::MISSING ? OutOfReach(copy, "which no longer has it")
-                                                  : Status::Ok();
+      return copy.state() == LocalVolume::MISSING
+                 ? DataUnavailableError(copy, "which no longer has it")
+                 : Status::Ok();
     }
   }
-  return elsewhere == nullptr ? Status::Ok()
-                              : OutOfReach(*elsewhere, "but the service's other data is on node " +
-                                                           replica.node->description().hostname());
+  return elsewhere == nullptr
+             ? Status::Ok()
+             : DataUnavailableError(*elsewhere, "but the service's other data is on node " +
+                                                    replica.node->description().hostname());
 }
 
 }  // namespace
@@ -218,8 +220,9 @@ Result<Replica> ChooseReplica(Client& client, const pb::Service& service) {
     return std::tuple(holder, copy.node_state(), slot, ~copy.volume().size().disk_bytes());
   });
   if (best.node_state() != LocalVolume::READY)
-    return OutOfReach(best, "which does not accept tasks");
-  if (best.state() == LocalVolume::MISSING) return OutOfReach(best, "which no longer has it");
+    return DataUnavailableError(best, "which does not accept tasks");
+  if (best.state() == LocalVolume::MISSING)
+    return DataUnavailableError(best, "which no longer has it");
   replica.slot = HolderOf(best, service).second;
   SWARM_ASSIGN_OR_RETURN(replica.node, FindNode(client, best.node_id()));
   return replica;

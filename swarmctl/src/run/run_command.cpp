@@ -75,7 +75,7 @@ class OneOffRun {
   OneOffRun(Invocation& run, pb::Service job) : run_(run), job_(std::move(job)) {}
 
   Status Execute(StreamRequest::Exec exec) {
-    Status status = Attend(std::move(exec));
+    Status status = StartAndAttach(std::move(exec));
     Remove();
     if (status.ok() || !interrupted_) return status;
     run_.exit_code = 128 + SIGINT;
@@ -83,7 +83,7 @@ class OneOffRun {
   }
 
  private:
-  Status Attend(StreamRequest::Exec exec) {
+  Status StartAndAttach(StreamRequest::Exec exec) {
     SWARM_ASSIGN_OR_RETURN(const pb::Task task, AwaitTask(pb::STARTING, kTimeToGetNode));
     if (task.status().state() > pb::RUNNING) return NotStarted(task);
     const auto interrupt = [this] {
@@ -131,9 +131,9 @@ class OneOffRun {
   }
 
   // Waits until the job's task has reached `state`.
-  Result<pb::Task> AwaitTask(pb::TaskState state, Duration patience) {
+  Result<pb::Task> AwaitTask(pb::TaskState state, Duration timeout) {
     const Environment& environment = run_.environment;
-    SteadyTime deadline = environment.steady() + patience;
+    SteadyTime deadline = environment.steady() + timeout;
     for (;;) {
       const auto tasks = Tasks();
       Status waiting = tasks.status();
@@ -144,7 +144,7 @@ class OneOffRun {
         if (task.status().state() >= state) return task;
         waiting = NotStarted(task);
         if (task.status().state() == pb::PREPARING && task.status().err().empty())
-          deadline = environment.steady() + patience;
+          deadline = environment.steady() + timeout;
         ShowError(task);
       }
       run_.Flush();

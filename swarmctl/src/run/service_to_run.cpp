@@ -56,7 +56,7 @@ Result<pb::Service> PrepareService(Invocation& run, const compose::Project& proj
   for (const std::string& warning : mounts.warnings) run.Warn(warning);
   if (!mounts.errors.empty()) return Bad(Escaped(mounts.errors.front()));
   for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
-  if (facts.has_rules) SWARM_RETURN_IF_ERROR(LabelProjectNode(run, stored, &stack));
+  if (facts.has_data_rules) SWARM_RETURN_IF_ERROR(LabelProjectNode(run, stored, &stack));
   SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
   SWARM_RETURN_IF_ERROR(images.Build());
   SWARM_ASSIGN_OR_RETURN(const auto state, ReadClusterState(run.client, stack, facts.keeps_data));

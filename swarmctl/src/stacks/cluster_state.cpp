@@ -97,7 +97,7 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
   return Status::Ok();
 }
 
-bool HasClearIngress(Client& client, const convert::Stack& stack, const ClusterState& state) {
+bool HasUnencryptedIngress(Client& client, const convert::Stack& stack, const ClusterState& state) {
   using network_report::HasEncryptedOption;
   std::set<std::string> encrypted;
   for (const pb::Network& network : state.networks.networks()) {
@@ -133,7 +133,7 @@ Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stac
   }
   SWARM_RETURN_IF_ERROR(CompareSecrets(client, stack, &out));
   SWARM_RETURN_IF_ERROR(FindEndedServices(client, stack.name, keeps_data, &out));
-  out.has_clear_ingress = HasClearIngress(client, stack, out);
+  out.has_unencrypted_ingress = HasUnencryptedIngress(client, stack, out);
   out.facts = ReadClusterFacts(client, false);
   return out;
 }

@@ -37,7 +37,7 @@ struct ClusterState {
   std::map<std::string, std::string> digests;
   bool pins_tags = false;  // if true, a service follows a moved tag only on request
   // True if the stack has encrypted networks, but the ingress network is not encrypted.
-  bool has_clear_ingress = false;
+  bool has_unencrypted_ingress = false;
   services::ClusterFacts facts;
 };
 

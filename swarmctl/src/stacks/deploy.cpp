@@ -109,7 +109,7 @@ void ReadDigests(Invocation& run, const std::string& stack, ClusterState* state)
 // itself, or else adds a hint on how to roll back.
 Status ConcludeRelease(Invocation& run, ReleaseRun& release, const Status& status, bool wait) {
   const bool atomic = run.flags.Bool("atomic");
-  if (!release.has_ended() || (atomic && release.is_leaders())) return status;
+  if (!release.has_ended() || (atomic && release.is_run_by_leader())) return status;
   if (atomic && !status.ok() && status.code() != Code::kCancelled)
     return UndoDeployment(run, release, status);
   // Errors are ignored, because the leader can also determine the outcome by itself.
@@ -170,7 +170,7 @@ class Deployment {
 
   Status AddLabels() {
     LabelNearVolumes(facts_, stored_, &stack_);
-    if (!facts_.has_rules) return Status::Ok();
+    if (!facts_.has_data_rules) return Status::Ok();
     SWARM_RETURN_IF_ERROR(LabelProjectNode(run_, stored_, &stack_));
     LabelComposeServices(&stack_);
     return Status::Ok();
@@ -178,7 +178,8 @@ class Deployment {
 
   Status ReadState() {
     SWARM_ASSIGN_OR_RETURN(state_, ReadClusterState(run_.client, stack_, facts_.keeps_data));
-    if (facts_.has_rules && !stored_.services().empty()) ReadDigests(run_, stack_.name, &state_);
+    if (facts_.has_data_rules && !stored_.services().empty())
+      ReadDigests(run_, stack_.name, &state_);
     return Status::Ok();
   }
 
@@ -204,7 +205,7 @@ class Deployment {
   }
 
   Status PrintPlan(const PlannedBuilds& builds) {
-    SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run_.client, &plan_));
+    SWARM_RETURN_IF_ERROR(KeepPayloadsOfReleases(run_.client, &plan_));
     std::set<std::string> to_build;
     for (const auto& [key, build] : builds) to_build.insert(key);
     run_.out += PlanText(plan_, to_build);
@@ -221,7 +222,7 @@ class Deployment {
   Status ApplyPlan() {
     ReleaseRun release(run_, stack_.name, 0, wait_, run_.flags.Bool("atomic"));
     for (;;) {
-      SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run_.client, &plan_));
+      SWARM_RETURN_IF_ERROR(KeepPayloadsOfReleases(run_.client, &plan_));
       SWARM_RETURN_IF_ERROR(WriteObjects(run_, &plan_));
       const Result<bool> applied = release.Apply(plan_);
       const bool is_outdated = applied.ok() && !*applied;

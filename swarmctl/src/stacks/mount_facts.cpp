@@ -22,7 +22,7 @@ auto CreationOfTask(const pb::Task& task) {
 }
 
 // A task that was rejected, or shut down before its start, shows nothing about its node's folders.
-bool HadItsMounts(const pb::Task& task) {
+bool HasUsedItsMounts(const pb::Task& task) {
   const pb::TaskStatus& status = task.status();
   return status.state() == pb::RUNNING || status.state() == pb::COMPLETE ||
          status.container().pid() != 0 || status.container().exit_code() != 0 ||
@@ -36,7 +36,7 @@ Status UseMountsOfLastTask(Client& client, pb::Service* service) {
   pb::ListTasksRequest::Filters filters;
   filters.add_service_ids(service->id());
   SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
-  std::erase_if(tasks, std::not_fn(&HadItsMounts));
+  std::erase_if(tasks, std::not_fn(&HasUsedItsMounts));
   const auto last = std::ranges::max_element(tasks, {}, &CreationOfTask);
   if (last == tasks.end()) return Status::Ok();
   pb::ServiceSpec ran;
@@ -51,7 +51,7 @@ Status UseMountsOfLastTask(Client& client, pb::Service* service) {
 }
 
 // Forgets the locations on removed nodes, unless the leader still has a record of data there.
-void DropPlacesOnRemovedNodes(MountFacts* facts) {
+void DropLocationsOnRemovedNodes(MountFacts* facts) {
   for (auto& [name, service] : facts->services) {
     for (const auto& [path, location] : LabelledLocations(service.spec())) {
       const auto is_there = [&place = location](const LocalVolume& copy) {
@@ -70,7 +70,7 @@ void DropPlacesOnRemovedNodes(MountFacts* facts) {
   }
 }
 
-Status ReadEarlierPlaces(Invocation& run, const convert::Stack& stack, MountFacts* facts) {
+Status ReadEarlierLocations(Invocation& run, const convert::Stack& stack, MountFacts* facts) {
   bool any_path = false;
   for (const auto& [key, service] : stack.services) {
     const std::string& name = service.spec.annotations().name();
@@ -92,7 +92,7 @@ Status ReadEarlierPlaces(Invocation& run, const convert::Stack& stack, MountFact
   }
   SWARM_RETURN_IF_ERROR(listed.status());
   facts->volumes.assign(listed->volumes().begin(), listed->volumes().end());
-  if (facts->has_rules) DropPlacesOnRemovedNodes(facts);
+  if (facts->has_data_rules) DropLocationsOnRemovedNodes(facts);
   return Status::Ok();
 }
 
@@ -120,7 +120,7 @@ Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) 
       run.client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
   out.keeps_data = found.ok() && !found->clusters().empty() &&
                    defaults::KeepsData(defaults::DefaultsOf(&found->clusters(0)));
-  out.has_rules = out.keeps_data && LeaderHasDataRules(run.client);
+  out.has_data_rules = out.keeps_data && LeaderHasDataRules(run.client);
   const auto binds = [](const auto& service) { return !service.second.binds.empty(); };
   if (std::ranges::none_of(stack.services, binds) && !IsUnanswered(found.status())) return out;
   SWARM_RETURN_IF_ERROR(found.status());
@@ -131,7 +131,7 @@ Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) 
   if (!out.keeps_data) return out;
   SWARM_ASSIGN_OR_RETURN(auto all, AllServices(run.client));
   for (pb::Service& service : *all.mutable_services()) out.services[NameOf(service)].Swap(&service);
-  SWARM_RETURN_IF_ERROR(ReadEarlierPlaces(run, stack, &out));
+  SWARM_RETURN_IF_ERROR(ReadEarlierLocations(run, stack, &out));
   return out;
 }
 
@@ -144,7 +144,7 @@ Result<std::set<std::string>> LastNodesOf(Client& client, const pb::Service& ser
   std::set<std::string> out;
   const bool global = service.spec().has_global() || service.spec().has_global_job();
   for (const pb::Task& task : tasks) {
-    if (HadItsMounts(task) && (global || slots.insert(task.slot()).second)) {
+    if (HasUsedItsMounts(task) && (global || slots.insert(task.slot()).second)) {
       out.insert(task.node_id());
     }
   }

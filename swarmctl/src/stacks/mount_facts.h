@@ -14,8 +14,8 @@
 namespace swarm::ctl {
 
 struct MountFacts {
-  bool keeps_data = false;  // whether the cluster has version 3 of the defaults
-  bool has_rules = false;   // keeps_data && LeaderHasDataRules (see data_plan.h)
+  bool keeps_data = false;      // whether the cluster has version 3 of the defaults
+  bool has_data_rules = false;  // keeps_data && LeaderHasDataRules (see data_plan.h)
   // The rest is read only if the stack's mounts need it.
   LocalNode here;
   std::map<std::string, pb::Node> nodes;        // by ID

@@ -46,45 +46,46 @@ Obstacle Lacking(const char* key, const std::string& what, bool certain = true) 
   return {key, "missing: " + what, certain};
 }
 
-Obstacle BeyondOci(const char* key, const std::string& what) {
+Obstacle UnsupportedByOci(const char* key, const std::string& what) {
   return {key, "the executor oci does not support " + what +
                    " (remove that, or use a node with the executor docker)"};
 }
 
 // Each Try function checks one requirement of the service, and returns an obstacle if the node does
 // not meet it.
-Finding TryConstraints(const ServiceOnNode& trial) {
-  const auto& texts = trial.spec.task().placement().constraints();
+Finding TryConstraints(const ServiceOnNode& candidate) {
+  const auto& texts = candidate.spec.task().placement().constraints();
   const auto constraints = constraint::Parse(texts);
-  if (!constraints.ok() || constraint::Match(*constraints, trial.node)) return {};
+  if (!constraints.ok() || constraint::Match(*constraints, candidate.node)) return {};
   return Lacking("deploy.placement",
                  "a node with " + Join(texts, " and ") +
                      " (change the constraints, or set a label with `swarmctl node update NODE "
                      "--label-add KEY=VALUE`)",
-                 !trial.IsGlobal());
+                 !candidate.IsGlobal());
 }
 
-Finding TryPlatform(const ServiceOnNode& trial) {
-  const pb::Placement& placement = trial.spec.task().placement();
-  if (placement.platforms().empty() || constraint::HasPlatform(placement, trial.node)) return {};
+Finding TryPlatform(const ServiceOnNode& candidate) {
+  const pb::Placement& placement = candidate.spec.task().placement();
+  if (placement.platforms().empty() || constraint::HasPlatform(placement, candidate.node))
+    return {};
   const pb::Platform& first = placement.platforms(0);
-  const pb::Platform& own = trial.node.description().platform();
+  const pb::Platform& own = candidate.node.description().platform();
   return Lacking("platform",
                  absl::StrCat("a node with the platform ", first.os(), "/", first.architecture(),
                               " (use an image for ", own.os(), "/", own.architecture(), ")"),
-                 !trial.IsGlobal());
+                 !candidate.IsGlobal());
 }
 
-Finding TryExecutor(const ServiceOnNode& trial) {
-  const Lack lack = trial.executor.LackOn(trial.node);
+Finding TryExecutor(const ServiceOnNode& candidate) {
+  const Lack lack = candidate.executor.LackOn(candidate.node);
   if (lack == Lack::kNone || lack == Lack::kPermission) return {};
-  const std::string advice = trial.executor.Advice(lack);
-  return Lacking(trial.executor.name().empty() ? "image" : "deploy.labels", advice);
+  const std::string advice = candidate.executor.Advice(lack);
+  return Lacking(candidate.executor.name().empty() ? "image" : "deploy.labels", advice);
 }
 
-Finding TryReservations(const ServiceOnNode& trial) {
-  const pb::Resources& wanted = trial.spec.task().resources().reservations();
-  const pb::Resources& all = trial.node.description().resources();
+Finding TryReservations(const ServiceOnNode& candidate) {
+  const pb::Resources& wanted = candidate.spec.task().resources().reservations();
+  const pb::Resources& all = candidate.node.description().resources();
   const auto lacking = [](const std::string& what) {
     return Lacking("deploy.resources", "a node with " + what + " (reserve less)");
   };
@@ -109,67 +110,68 @@ Finding TryReservations(const ServiceOnNode& trial) {
   return {};
 }
 
-Finding TryDrivers(const ServiceOnNode& trial) {
-  if (!trial.node.description().has_engine()) return {};
+Finding TryDrivers(const ServiceOnNode& candidate) {
+  if (!candidate.node.description().has_engine()) return {};
   Finding out;
   const auto need = [&](const char* key, const char* type, const std::string& name) {
-    if (out || name.empty() || constraint::HasPlugin(trial.node, type, name)) return;
+    if (out || name.empty() || constraint::HasPlugin(candidate.node, type, name)) return;
     out = Lacking(key, constraint::PluginAdvice(type, name));
   };
-  if (constraint::UsesIngress(trial.spec)) need("ports", "Network", "overlay");
-  for (const auto& use : trial.spec.task().networks()) {
-    need("networks", "Network", trial.DriverOf(use));
+  if (constraint::UsesIngress(candidate.spec)) need("ports", "Network", "overlay");
+  for (const auto& use : candidate.spec.task().networks()) {
+    need("networks", "Network", candidate.DriverOf(use));
   }
-  for (const pb::Mount& mount : trial.container().mounts()) {
+  for (const pb::Mount& mount : candidate.container().mounts()) {
     const std::string& driver = mount.volume_options().driver_config().name();
     if (mount.type() == pb::Mount::VOLUME && driver != "local") need("volumes", "Volume", driver);
   }
   // Check the log driver only if the engine lists its log drivers, which old engines do not.
-  const std::string& log = trial.spec.task().log_driver().name();
+  const std::string& log = candidate.spec.task().log_driver().name();
   const auto is_log = [](const auto& plugin) { return plugin.type() == "Log"; };
-  if (log != "none" && std::ranges::any_of(trial.engine().plugins(), is_log)) {
+  if (log != "none" && std::ranges::any_of(candidate.engine().plugins(), is_log)) {
     need("logging", "Log", log);
   }
   return out;
 }
 
-Finding TryOciPrivileges(const ServiceOnNode& trial) {
-  const auto asked = privileges::ReadLabels(trial.spec);
-  if (!trial.UsesOci() || !asked.ok()) return {};
-  if (asked->gpus) return BeyondOci("gpus", "NVIDIA's GPUs");
-  const auto& selinux = trial.container().privileges().selinux_context();
+Finding TryOciPrivileges(const ServiceOnNode& candidate) {
+  const auto asked = privileges::ReadLabels(candidate.spec);
+  if (!candidate.UsesOci() || !asked.ok()) return {};
+  if (asked->gpus) return UnsupportedByOci("gpus", "NVIDIA's GPUs");
+  const auto& selinux = candidate.container().privileges().selinux_context();
   if (!absl::StrCat(selinux.user(), selinux.role(), selinux.type(), selinux.level()).empty()) {
-    return BeyondOci("security_opt", "SELinux labels");
+    return UnsupportedByOci("security_opt", "SELinux labels");
   }
   return {};
 }
 
-Finding TryPermissions(const ServiceOnNode& trial) {
-  const auto asked = privileges::ReadLabels(trial.spec);
-  if (!asked.ok() || trial.executor.LackOn(trial.node) != Lack::kPermission) return {};
+Finding TryPermissions(const ServiceOnNode& candidate) {
+  const auto asked = privileges::ReadLabels(candidate.spec);
+  if (!asked.ok() || candidate.executor.LackOn(candidate.node) != Lack::kPermission) return {};
   const char* key = asked->devices.empty() ? "gpus" : "devices";
-  return Lacking(asked->privileged ? "privileged" : key, trial.executor.Advice(Lack::kPermission));
+  return Lacking(asked->privileged ? "privileged" : key,
+                 candidate.executor.Advice(Lack::kPermission));
 }
 
-Finding TryOciMounts(const ServiceOnNode& trial) {
-  if (!trial.UsesOci()) return {};
-  for (const pb::Mount& mount : trial.container().mounts()) {
-    if (mount.type() == pb::Mount::NPIPE) return BeyondOci("volumes", "named pipes");
+Finding TryOciMounts(const ServiceOnNode& candidate) {
+  if (!candidate.UsesOci()) return {};
+  for (const pb::Mount& mount : candidate.container().mounts()) {
+    if (mount.type() == pb::Mount::NPIPE) return UnsupportedByOci("volumes", "named pipes");
     if (mount.type() != pb::Mount::VOLUME) continue;
     supervisor::PlanMount unused;
     const Status valid = supervisor::SetUpVolumeDriver(volumes::VolumeOf(mount), &unused);
     if (!valid.ok())
-      return BeyondOci("volumes",
-                       "the driver_opts of volume " + mount.source() + ": " + valid.message());
+      return UnsupportedByOci(
+          "volumes", "the driver_opts of volume " + mount.source() + ": " + valid.message());
   }
   return {};
 }
 
-Finding TryOciProcess(const ServiceOnNode& trial) {
-  if (!trial.UsesOci()) return {};
-  const pb::ContainerSpec& container = trial.container();
+Finding TryOciProcess(const ServiceOnNode& candidate) {
+  if (!candidate.UsesOci()) return {};
+  const pb::ContainerSpec& container = candidate.container();
   if (container.isolation() == pb::ContainerSpec::ISOLATION_HYPERV) {
-    return BeyondOci("isolation", "hyperv");
+    return UnsupportedByOci("isolation", "hyperv");
   }
   // Skip a template, because only the node can expand it.
   const std::string& dir = container.dir();
@@ -188,27 +190,27 @@ Finding TryOciProcess(const ServiceOnNode& trial) {
   return {};
 }
 
-Finding TryOciNamespaces(const ServiceOnNode& trial) {
-  if (!trial.UsesOci()) return {};
-  const auto is_on = [&trial](const char* driver) {
-    return std::ranges::any_of(trial.spec.task().networks(),
-                               [&](const auto& use) { return trial.DriverOf(use) == driver; });
+Finding TryOciNamespaces(const ServiceOnNode& candidate) {
+  if (!candidate.UsesOci()) return {};
+  const auto is_on = [&candidate](const char* driver) {
+    return std::ranges::any_of(candidate.spec.task().networks(),
+                               [&](const auto& use) { return candidate.DriverOf(use) == driver; });
   };
   const bool host = is_on("host");
-  if (host && (is_on("overlay") || constraint::UsesIngress(trial.spec))) {
+  if (host && (is_on("overlay") || constraint::UsesIngress(candidate.spec))) {
     return Obstacle{"networks",
                     "the network host excludes other networks and ports in mode ingress"};
   }
-  const Status valid = supervisor::CheckSysctls(trial.container(), host);
+  const Status valid = supervisor::CheckSysctls(candidate.container(), host);
   if (valid.ok()) return {};
   return Obstacle{"sysctls", valid.message()};
 }
 
-Finding TryOciOutput(const ServiceOnNode& trial) {
-  if (!trial.UsesOci()) return {};
+Finding TryOciOutput(const ServiceOnNode& candidate) {
+  if (!candidate.UsesOci()) return {};
   supervisor::Plan unused;
   pb::Task task;
-  *task.mutable_log_driver() = trial.spec.task().log_driver();
+  *task.mutable_log_driver() = candidate.spec.task().log_driver();
   // Leave out the tag: it is a template that only the node can expand.
   task.mutable_log_driver()->mutable_options()->erase("tag");
   const Status valid = supervisor::SetUpLogDriver(task, {}, &unused);
@@ -229,7 +231,7 @@ std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
   std::size_t furthest = 0;
   bool all_known = true;
   for (const pb::Node& node : cluster.nodes) {
-    const ServiceOnNode trial{spec, cluster, node, executor};
+    const ServiceOnNode candidate{spec, cluster, node, executor};
     // An executor that has never answered has not reported its features yet.
     if (!node.has_description() || constraint::HasOutage(node.description())) {
       all_known = false;
@@ -237,7 +239,7 @@ std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
     }
     Finding found;
     std::size_t step = 0;
-    while (!found && step < kSteps.size()) found = kSteps.at(step++)(trial);
+    while (!found && step < kSteps.size()) found = kSteps.at(step++)(candidate);
     if (!found) return {};
     if (step <= furthest) continue;
     furthest = step;

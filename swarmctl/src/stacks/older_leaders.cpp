@@ -17,7 +17,7 @@ namespace swarm::ctl {
 namespace {
 
 // Returns the volumes for which all tasks of the service share one copy.
-std::set<std::string> HomeVolumes(const pb::ServiceSpec& spec) {
+std::set<std::string> SingleCopyVolumes(const pb::ServiceSpec& spec) {
   if (volumes::IsPerNode(spec) || volumes::IsDisposable(spec)) return {};
   std::set<std::string> out;
   for (const pb::Mount& mount : spec.task().container().mounts()) {
@@ -78,7 +78,8 @@ std::set<std::size_t> StepsUpTo(std::size_t last, const Plan& plan) {
 Status CheckLeaderSupportsFlags(Invocation& run, const MountFacts& facts,
                                 const std::string& stack) {
   if (!run.flags.Bool("together")) return Status::Ok();
-  if (facts.has_rules && LeaderKnowsLabel(run.client, project::kNodeLabel)) return Status::Ok();
+  if (facts.has_data_rules && LeaderKnowsLabel(run.client, project::kNodeLabel))
+    return Status::Ok();
   return {Code::kFailedPrecondition,
           "stack " + Escaped(stack) +
               " was not changed, because --together needs managers of release 0.5.0 or later, and "
@@ -92,7 +93,8 @@ void LabelNearVolumes(const MountFacts& facts, const pb::ListServicesResponse& s
   if (!facts.keeps_data) return;
   std::vector<std::set<std::string>> mounted;
   mounted.reserve(stack->services.size());
-  for (const auto& [key, service] : stack->services) mounted.push_back(HomeVolumes(service.spec));
+  for (const auto& [key, service] : stack->services)
+    mounted.push_back(SingleCopyVolumes(service.spec));
   for (const VolumeGroup& group : GroupByVolumes(mounted)) {
     for (const std::size_t index : group.services) {
       std::vector<std::string> others;
@@ -105,7 +107,8 @@ void LabelNearVolumes(const MountFacts& facts, const pb::ListServicesResponse& s
       const auto had_label = [&](const pb::Service& old) {
         return NameOf(old) == service.name() && old.spec().annotations().labels().contains(label);
       };
-      if (others.empty() || (facts.has_rules && std::ranges::none_of(stored.services(), had_label)))
+      if (others.empty() ||
+          (facts.has_data_rules && std::ranges::none_of(stored.services(), had_label)))
         continue;
       // A label that the file sets is not overwritten.
       service.mutable_labels()->insert({label, Join(others, ",")});
@@ -114,25 +117,25 @@ void LabelNearVolumes(const MountFacts& facts, const pb::ListServicesResponse& s
 }
 
 void OrderVolumeUsers(const MountFacts& facts, const ClusterState& state, Plan* plan) {
-  if (!facts.keeps_data || facts.has_rules) return;
+  if (!facts.keeps_data || facts.has_data_rules) return;
   std::vector<ServiceStep>& steps = plan->services;
   std::vector<std::set<std::string>> mounted;
   mounted.reserve(steps.size());
-  for (const ServiceStep& step : steps) mounted.push_back(HomeVolumes(step.spec));
+  for (const ServiceStep& step : steps) mounted.push_back(SingleCopyVolumes(step.spec));
   for (const VolumeGroup& group : GroupByVolumes(mounted)) {
     // For each new service: the number of nodes that may run it, and the index of its step.
-    std::set<std::pair<std::ptrdiff_t, std::size_t>> by_choice;
+    std::set<std::pair<std::ptrdiff_t, std::size_t>> by_node_count;
     for (const std::size_t index : group.services) {
       if (steps[index].action != Action::kCreate) continue;
       const auto nodes = std::ranges::count_if(state.facts.nodes, [&](const pb::Node& node) {
         return MayRunOn(steps[index].spec, node);
       });
-      if (nodes > 0) by_choice.emplace(nodes, index);
+      if (nodes > 0) by_node_count.emplace(nodes, index);
     }
-    if (by_choice.empty()) continue;
-    const auto [fewest, first] = *by_choice.begin();
+    if (by_node_count.empty()) continue;
+    const auto [fewest, first] = *by_node_count.begin();
     const std::set<std::size_t> before = StepsUpTo(first, *plan);
-    for (const auto& [nodes, index] : by_choice) {
+    for (const auto& [nodes, index] : by_node_count) {
       if (nodes > fewest && !before.contains(index))
         steps[index].needs.push_back({first, false, false});
     }

@@ -20,8 +20,8 @@ bool RunsOnlyHere(const MountFacts& facts, const pb::ServiceSpec& spec, const st
 }
 
 // Returns what can go wrong with the bind mount and how to fix it, or "".
-std::string HarmOfPlainBind(const MountFacts& facts, const pb::ServiceSpec& spec,
-                            const convert::Bind& bind) {
+std::string WarningForPlainBind(const MountFacts& facts, const pb::ServiceSpec& spec,
+                                const convert::Bind& bind) {
   const pb::Mount& mount = spec.task().container().mounts(bind.mount);
   const SourceKind kind = KindOfSource(mount.source());
   if (RunsOnlyHere(facts, spec, mount.source())) {
@@ -53,7 +53,7 @@ std::string AdaptAbsoluteBind(const MountFacts& facts, const std::string& projec
   if (known || !content || RunsOnlyHere(facts, spec, source)) return "";
   if (in_project)
     return source + " is absolute, so it is not copied to the nodes; use a relative path";
-  if (file || facts.has_rules || volumes::IsPerNode(spec)) return "";
+  if (file || facts.has_data_rules || volumes::IsPerNode(spec)) return "";
   return absl::StrCat(
       source, " has files here, but a node that lacks it creates an empty folder; ",
       "if the tasks need them, add the constraint node.hostname==", facts.Hostname(facts.here.id));
@@ -68,7 +68,7 @@ bool IsSystemSource(const std::string& written) {
 void WarnOfPlainBinds(const MountFacts& facts, const convert::Stack& stack, MountReport* report) {
   for (const auto& [key, service] : stack.services) {
     for (const convert::Bind& bind : service.binds) {
-      const std::string harm = HarmOfPlainBind(facts, service.spec, bind);
+      const std::string harm = WarningForPlainBind(facts, service.spec, bind);
       if (harm.empty()) continue;
       report->warnings.push_back(
           absl::StrCat(bind.place, ": services.", key, ": ", harm,

@@ -107,7 +107,7 @@ class Planner {
     static_cast<rollout::ServicePlan&>(plan_) = std::move(services);
     PlanNetworks();
     for (ServiceStep& step : plan_.services) {
-      if (step.action == Action::kNone) JudgeUnchanged(&step);
+      if (step.action == Action::kNone) HandleUnchangedService(&step);
       convert::StackService service;
       service.place = step.where.substr(0, step.where.find(':'));
       WarnOfService(step, ReportObstacle(service, step));
@@ -290,7 +290,7 @@ class Planner {
              "its tag now points to another image, but the service keeps its current image; "
              "`swarmctl service restart " +
                  step.name() + "` gives it the new image");
-      if (step.action == Action::kNone) JudgeUnchanged(&step);
+      if (step.action == Action::kNone) HandleUnchangedService(&step);
       WarnOfService(step, ReportObstacle(service, step));
     }
     for (const auto& [name, service] : stored) {
@@ -379,7 +379,7 @@ class Planner {
 
   // Reruns an unchanged service that the restart policy has given up on, and warns of a service
   // that has failed or completed.
-  void JudgeUnchanged(ServiceStep* step) {
+  void HandleUnchangedService(ServiceStep* step) {
     const bool failed = state_.given_up.contains(step->stored->id());
     if (failed && !jobs::HasSchedule(step->spec)) {
       step->action = Action::kRerun;
@@ -418,7 +418,7 @@ class Planner {
     if (const std::string text = services::WarningAbout(step.spec); !text.empty()) {
       Warn(step.where, text);
     }
-    if (state_.has_clear_ingress && constraint::UsesIngress(step.spec)) {
+    if (state_.has_unencrypted_ingress && constraint::UsesIngress(step.spec)) {
       Warn("service " + step.name(),
            "requests to its domains and published ports cross between nodes on the network "
            "ingress, which is not encrypted; to encrypt it, run `swarmctl cluster update "

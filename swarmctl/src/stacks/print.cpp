@@ -13,8 +13,8 @@ namespace {
 
 class PlanPrinter {
  public:
-  void Line(const std::string& kind, const std::string& name, const std::string& fate) {
-    Line(absl::StrCat(kind, " ", name, " ", fate));
+  void Line(const std::string& kind, const std::string& name, const std::string& outcome) {
+    Line(absl::StrCat(kind, " ", name, " ", outcome));
   }
   void Line(const std::string& text) { absl::StrAppend(&text_, Escaped(text), "\n"); }
   void Detail(const std::string& text) { absl::StrAppend(&text_, "  ", Escaped(text), "\n"); }

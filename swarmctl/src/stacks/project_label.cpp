@@ -46,7 +46,7 @@ Result<std::string> OwnHostname(Invocation& run) {
 
 Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
                         convert::Stack* stack) {
-  const bool has_rule = LeaderKnowsLabel(run.client, project::kNodeLabel);
+  const bool leader_knows_label = LeaderKnowsLabel(run.client, project::kNodeLabel);
   const bool together = run.flags.Bool("together");
   std::map<std::string, pb::ServiceSpec> before;
   std::optional<std::string> machine;
@@ -63,7 +63,7 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
     // If other stored services have the project label, a service with several replicas lacks it
     // only because of its replicas. It gets the label once the file no longer asks for them.
     const bool was_spread = is_project && old.replicated().replicas() > 1;
-    const bool in_project = has_rule && !AsksForCluster(*stack, key) &&
+    const bool in_project = leader_knows_label && !AsksForCluster(*stack, key) &&
                             (is_new || together || was_spread || project::HasNodeLabel(old));
     // A port at 127.0.0.1 means this machine, even with `replicas: 1` or in an older stack.
     const bool has_port = privileges::ServesAtLoopback(service.spec);

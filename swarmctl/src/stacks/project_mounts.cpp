@@ -38,7 +38,9 @@ struct ProjectPath {
   Shipment shipment;
   std::string obstacle;  // why the path cannot be copied
 
-  bool blank() const { return kind == SourceKind::kMissing || kind == SourceKind::kEmptyFolder; }
+  bool is_missing_or_empty() const {
+    return kind == SourceKind::kMissing || kind == SourceKind::kEmptyFolder;
+  }
 };
 
 // Returns the entries of a map for the path, the folders above it and all below it.
@@ -126,7 +128,7 @@ class MountPlacer {
 
   void Place(ProjectPath& path) {
     path.kind = KindOfSource(path.source);
-    const Result<MountLocation> chosen = Choose(path);
+    const Result<MountLocation> chosen = ChooseLocation(path);
     if (!chosen.ok()) {
       report_.errors.push_back(
           path.uses.front().Message(absl::StrCat(path.path, " ", chosen.status().message())));
@@ -140,7 +142,7 @@ class MountPlacer {
       // Let a service keep its own location: with defaults before version 3, two services may have
       // got folders on different nodes.
       const MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
-      const bool keeps = chosen->has_data() && (own.kind == Kind::kVolume || Ran(use, own));
+      const bool keeps = chosen->has_data() && (own.kind == Kind::kVolume || HasUsedBind(use, own));
       const MountLocation& location = keeps ? own : *chosen;
       Apply(path, use, location);
       users[Describe(path, location)].insert(use.spec->annotations().name());
@@ -154,7 +156,7 @@ class MountPlacer {
   void WarnOfUnusedFiles(const ProjectPath& path, const MountLocation& used) {
     const bool elsewhere =
         used.kind == Kind::kVolume || (!used.node_id.empty() && used != Here(path));
-    if (path.blank() || !elsewhere) return;
+    if (path.is_missing_or_empty() || !elsewhere) return;
     const bool readable =
         used.kind == Kind::kBind && used.node_id == facts_.here.id && facts_.here.sees(used.source);
     const std::optional<bool> same = readable ? HasFilesOf(used.source, path.source) : std::nullopt;
@@ -173,7 +175,7 @@ class MountPlacer {
   }
 
   // Whether the stored service has used the bind mount at `own`.
-  bool Ran(const PathUse& use, const MountLocation& own) const {
+  bool HasUsedBind(const PathUse& use, const MountLocation& own) const {
     const auto nodes = facts_.last_nodes.find(use.spec->annotations().name());
     return own.kind == Kind::kBind &&
            (!own.node_id.empty() || (nodes != facts_.last_nodes.end() && !nodes->second.empty()));
@@ -196,7 +198,7 @@ class MountPlacer {
   }
 
   // Returns the path's location in earlier deployments. Fails if it has data in several locations.
-  Result<MountLocation> Earlier(const ProjectPath& path) const {
+  Result<MountLocation> EarlierLocation(const ProjectPath& path) const {
     MountLocation untied;
     for (const PathUse& use : path.uses) {
       MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
@@ -222,9 +224,9 @@ class MountPlacer {
   // Decides whether the path is copied, stays at its earlier location, is bound on this machine, or
   // becomes a volume or an empty folder. An error's message continues a sentence that begins with
   // the path.
-  Result<MountLocation> Choose(ProjectPath& path) {
-    SWARM_ASSIGN_OR_RETURN(const MountLocation before, Earlier(path));
-    const std::string not_here = WhyNotHere(path);
+  Result<MountLocation> ChooseLocation(ProjectPath& path) {
+    SWARM_ASSIGN_OR_RETURN(const MountLocation before, EarlierLocation(path));
+    const std::string why_not_here = WhyNotHere(path);
     const bool shipped = before.kind == Kind::kShipped || before.kind == Kind::kShippedWritable;
     if (shipped && path.kind == SourceKind::kMissing) {
       return Refusal(
@@ -239,7 +241,7 @@ class MountPlacer {
     const bool elsewhere =
         path.kind != SourceKind::kFile &&
         (before.kind == Kind::kVolume || (!before.node_id.empty() && before != Here(path)));
-    if (writers.empty() && !elsewhere && (shipped || !path.blank()) && Read(path)) {
+    if (writers.empty() && !elsewhere && (shipped || !path.is_missing_or_empty()) && Read(path)) {
       return MountLocation{Kind::kShipped};
     }
     // A file that was missing at an earlier deployment was mistaken for a folder.
@@ -254,10 +256,11 @@ class MountPlacer {
     const bool writable_file = path.kind == SourceKind::kFile && !writers.empty();
     // A writable source may be copied as a last resort. The copy is read-only, so a write fails and
     // no data is lost silently.
-    const bool writable_folder = path.kind == SourceKind::kFolder && !not_here.empty() &&
+    const bool writable_folder = path.kind == SourceKind::kFolder && !why_not_here.empty() &&
                                  writers.size() == 1 && writers.front()->first == path.source;
     if ((writable_file || writable_folder) &&
-        (!not_here.empty() || mistaken || before.kind == Kind::kShippedWritable) && Read(path)) {
+        (!why_not_here.empty() || mistaken || before.kind == Kind::kShippedWritable) &&
+        Read(path)) {
       Warn(path,
            "is copied to the cluster read-only; add :ro, or use a named volume if the service "
            "writes to it");
@@ -266,19 +269,21 @@ class MountPlacer {
     if (path.kind == SourceKind::kMissing && writers.empty()) {
       Warn(path, "does not exist and no service writes it, so it is an empty folder");
     }
-    const bool stays_empty = before.kind == Kind::kEmpty && path.blank() && writers.empty();
-    if (not_here.empty() && !stays_empty) return Here(path);
-    return ChooseWithoutNode(path, !writers.empty(), not_here);
+    const bool stays_empty =
+        before.kind == Kind::kEmpty && path.is_missing_or_empty() && writers.empty();
+    if (why_not_here.empty() && !stays_empty) return Here(path);
+    return ChooseWithoutNode(path, !writers.empty(), why_not_here);
   }
 
   static Result<MountLocation> ChooseWithoutNode(ProjectPath& path, bool written,
-                                                 const std::string& not_here) {
+                                                 const std::string& why_not_here) {
     if (path.path.find("{{") != std::string::npos) {
-      return Refusal("is a template, and " + not_here + "; use a volume with a templated `name`");
+      return Refusal("is a template, and " + why_not_here +
+                     "; use a volume with a templated `name`");
     }
-    if (!path.blank()) {
+    if (!path.is_missing_or_empty()) {
       return Refusal(absl::StrCat(
-          "cannot be copied to the cluster (", path.obstacle, "), and ", not_here, "; ",
+          "cannot be copied to the cluster (", path.obstacle, "), and ", why_not_here, "; ",
           written && path.kind == SourceKind::kFolder ? "add :ro if it is only read, " : "",
           "put it into the image, use a named volume and fill it with `swarmctl volume import`, "
           "or deploy on the node that has it"));
@@ -355,11 +360,11 @@ class MountPlacer {
       (*mount->mutable_volume_options()->mutable_labels())[convert::kNamespace] = stack_.name;
     } else if (location.kind == Kind::kBind) {
       mount->set_source(location.source);
-      const bool folder = path.blank() || path.kind == SourceKind::kFolder;
+      const bool folder = path.is_missing_or_empty() || path.kind == SourceKind::kFolder;
       if (use.bind->creates) {
         AllowFolderCreation(facts_, *use.spec, folder && !location.node_id.empty(), mount);
       }
-      Tie(path, use, location.node_id);
+      TieToNode(path, use, location.node_id);
     } else {
       AddShipment(path.shipment, *use.bind, use.container(), &stack_);
       replaced_.insert(use.bind);
@@ -367,7 +372,7 @@ class MountPlacer {
   }
 
   // Records that the service must run on the node that has the path. Finish adds the constraint.
-  void Tie(const ProjectPath& path, const PathUse& use, const std::string& node_id) {
+  void TieToNode(const ProjectPath& path, const PathUse& use, const std::string& node_id) {
     const auto warn = [&](const std::string& text) {
       report_.warnings.push_back(use.Message(text));
     };
@@ -377,21 +382,22 @@ class MountPlacer {
                                "service remove ",
                                use.spec->annotations().name(), "` and deploy again"));
     }
-    const std::string lies = absl::StrCat(path.path, " is on node ", facts_.Hostname(node_id));
+    const std::string location_text =
+        absl::StrCat(path.path, " is on node ", facts_.Hostname(node_id));
     const auto [tie, fresh] = ties_.try_emplace(use.spec, node_id);
     if (tie->second != node_id) {
       report_.errors.push_back(use.Message(
-          absl::StrCat(lies, ", and another of the service's mounts on node ",
+          absl::StrCat(location_text, ", and another of the service's mounts on node ",
                        facts_.Hostname(tie->second), "; use a named volume for the new one")));
     }
     if (!fresh) return;
     if (!facts_.nodes.contains(node_id) || !MayRunOn(*use.spec, facts_.nodes.at(node_id))) {
       warn(
-          lies +
+          location_text +
           ", which is removed, drained or excluded by a constraint, so the tasks wait; to run "
           "them elsewhere, use a named volume and fill it with `swarmctl volume copy` or `import`");
     } else if (use.spec->has_global() || use.spec->has_global_job()) {
-      warn(lies +
+      warn(location_text +
            ", so this global service runs only there; add :ro if it is small and only read, or use "
            "a named volume or an absolute path");
     }
@@ -412,7 +418,7 @@ class MountPlacer {
     }
     std::string text = "is " + Where(path, location);
     if (!location.node_id.empty()) text += ", so the tasks run there";
-    if (path.blank()) return text;
+    if (path.is_missing_or_empty()) return text;
     if (location == Here(path)) return absl::StrCat(text, " (", path.obstacle, ")");
     const bool untied = location.kind == Kind::kBind && location.node_id.empty();
     return untied ? text : text + "; the copy here is not used";
@@ -425,7 +431,7 @@ class MountPlacer {
     }
     for (; !service->binds.empty(); service->binds.pop_back()) {
       const convert::Bind& bind = service->binds.back();
-      if (report_.errors.empty() && !facts_.has_rules)
+      if (report_.errors.empty() && !facts_.has_data_rules)
         WarnOfOtherSource({&key, &service->spec, &bind});
       if (replaced_.contains(&bind)) {
         task->mutable_container()->mutable_mounts()->DeleteSubrange(bind.mount, 1);

@@ -74,7 +74,7 @@ std::string UndoHint(Invocation& run, const std::string& stack, std::uint64_t nu
 
 }  // namespace
 
-Status AcrossElections(Invocation& run, const std::function<Status()>& attempt) {
+Status RetryAcrossElections(Invocation& run, const std::function<Status()>& attempt) {
   const SteadyTime end = run.environment.steady() + std::chrono::minutes(1);
   for (bool first = true;; first = false) {
     Status status = attempt();
@@ -99,13 +99,13 @@ Result<bool> ReleaseRun::Apply(const Plan& plan) {
   std::random_device random;
   const std::string id = absl::StrCat(random(), "-", random());
   const auto submitted = Submit(message, id);
-  is_leaders_ = submitted.status().code() != Code::kUnimplemented;
-  if (is_leaders_) {
+  is_run_by_leader_ = submitted.status().code() != Code::kUnimplemented;
+  if (is_run_by_leader_) {
     SWARM_RETURN_IF_ERROR(submitted.status());
     if (submitted->stale()) return false;
     begun_ = submitted->release();
   }
-  const Result<bool> applied = is_leaders_ ? Watch(id) : Drive(message);
+  const Result<bool> applied = is_run_by_leader_ ? Watch(id) : Drive(message);
   if (has_ended_) PrintNoticesOfStack(run_, stack_, plan, wait_);
   return applied;
 }
@@ -124,7 +124,7 @@ Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::Re
   request.set_target(target_);
   *request.mutable_plan() = plan;
   swarmd::v1::ApplyReleaseResponse response;
-  SWARM_RETURN_IF_ERROR(AcrossElections(run_, [&]() -> Status {
+  SWARM_RETURN_IF_ERROR(RetryAcrossElections(run_, [&]() -> Status {
     if (const auto left = run_.client.TimeLeft()) {
       SetDuration(*left, request.mutable_timeout());
       SetDuration(*run_.client.timeout(), request.mutable_rollback_timeout());
@@ -187,7 +187,7 @@ Result<bool> ReleaseRun::Drive(const swarmd::v1::ReleasePlan& plan) {
 }
 
 Status ReleaseRun::End(Release::State outcome) {
-  if (is_leaders_ || !begun_ || begun_->number() == 0 || outcome == Release::DEPLOYING)
+  if (is_run_by_leader_ || !begun_ || begun_->number() == 0 || outcome == Release::DEPLOYING)
     return Status::Ok();
   // A command that has changed nothing must not mark the stack's previous release as failed.
   if (outcome != Release::CONVERGED && !begun_->created()) return Status::Ok();
@@ -200,7 +200,7 @@ Status ReleaseRun::End(Release::State outcome) {
       .status();
 }
 
-Status SpareKeptPayloads(Client& client, Plan* plan) {
+Status KeepPayloadsOfReleases(Client& client, Plan* plan) {
   if (plan->secrets.obsolete.empty() && plan->configs.obsolete.empty()) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto all, ListReleaseNeeds(client));
   std::set<std::string> kept;

@@ -13,7 +13,7 @@
 namespace swarm::ctl {
 
 // Repeats `attempt` while the managers elect a leader, for up to a minute.
-Status AcrossElections(Invocation& run, const std::function<Status()>& attempt);
+Status RetryAcrossElections(Invocation& run, const std::function<Status()>& attempt);
 
 // The release of one command. It may need several plans.
 class ReleaseRun {
@@ -31,7 +31,7 @@ class ReleaseRun {
   // The release's number is 0 if the leader does not support releases.
   const std::optional<swarmd::v1::BeginReleaseResponse>& begun() const { return begun_; }
   // Returns whether the leader runs the release, rather than this command.
-  bool is_leaders() const { return is_leaders_; }
+  bool is_run_by_leader() const { return is_run_by_leader_; }
   // Returns false if the release is still running, or was superseded by another release. In those
   // cases no hint may suggest undoing or finishing it.
   bool has_ended() const { return has_ended_; }
@@ -49,12 +49,12 @@ class ReleaseRun {
   const bool atomic_;
   std::optional<swarmd::v1::BeginReleaseResponse> begun_;
   int plans_ = 0;
-  bool is_leaders_ = false;
+  bool is_run_by_leader_ = false;
   bool has_ended_ = false;
 };
 
 // Removes from the plan's obsolete secrets and configs every object that a release in the history
 // needs.
-Status SpareKeptPayloads(Client& client, Plan* plan);
+Status KeepPayloadsOfReleases(Client& client, Plan* plan);
 
 }  // namespace swarm::ctl

@@ -79,14 +79,14 @@ Status CheckNoServiceUses(Client& client, const pb::Network& network) {
 Status RemoveStackNetwork(Invocation& run, const pb::Network& network) {
   // The tasks of removed services leave the network soon. These attempts take 30 seconds.
   constexpr int kMostAttempts = 150;
-  constexpr int kSilentAttempts = 5;
+  constexpr int kAttemptsBeforeWaitingMessage = 5;
   pb::RemoveNetworkRequest request;
   request.set_network_id(network.id());
   for (int attempt = 1;; ++attempt) {
     Status status = run.client.Call<pb::RemoveNetworkResponse>("RemoveNetwork", request).status();
     if (status.code() != Code::kFailedPrecondition) return status;
     if (attempt == 1) SWARM_RETURN_IF_ERROR(CheckNoServiceUses(run.client, network));
-    if (attempt == kSilentAttempts) {
+    if (attempt == kAttemptsBeforeWaitingMessage) {
       run.err += Escaped("network " + NameOf(network)) + ": waiting for tasks to leave it\n";
       run.Flush();
     }

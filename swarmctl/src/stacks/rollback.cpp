@@ -39,13 +39,13 @@ class StackRollback {
   // `undone` is the release that the rollback undoes, or null.
   Status Run(const Release* undone) {
     Status status;
-    (void)AcrossElections(run_, [&] {
+    (void)RetryAcrossElections(run_, [&] {
       Result<bool> applied = false;
       while (applied.ok() && !*applied) applied = Attempt();
       status = applied.status();
       // After an election, retry with a new plan, unless the leader runs the release and resumes it
       // itself.
-      return release_.is_leaders() ? Status::Ok() : status;
+      return release_.is_run_by_leader() ? Status::Ok() : status;
     });
     if (!release_.has_ended()) return status;
     if (!IsUnanswered(status)) (void)release_.End(rollout::OutcomeOf(status, wait_));
@@ -72,7 +72,7 @@ class StackRollback {
       if (!usable.ok()) plan.errors.push_back(absl::StrCat(step.where, ": ", usable.message()));
     }
     SWARM_RETURN_IF_ERROR(CheckPlan(run_, stack.name, &plan));
-    if (!std::exchange(is_described_, true)) {
+    if (!std::exchange(has_printed_notices_, true)) {
       for (const std::string& warning : plan.warnings) run_.Warn(warning);
       if (!plan.unchecked.empty()) run_.Warn(plan.unchecked);
       PrintNotices(run_, plan);
@@ -130,7 +130,7 @@ class StackRollback {
   const bool wait_;
   Logins logins_;
   ReleaseRun release_;
-  bool is_described_ = false;
+  bool has_printed_notices_ = false;
 };
 
 Status RollBackStack(Invocation& run) {
@@ -195,7 +195,7 @@ Status UndoDeployment(Invocation& run, ReleaseRun& failed, const Status& failure
   const std::string subject = "stack " + Escaped(failed.stack());
   const std::uint64_t number = failed.begun()->number();
   Releases releases;
-  const Status read = AcrossElections(run, [&]() -> Status {
+  const Status read = RetryAcrossElections(run, [&]() -> Status {
     SWARM_RETURN_IF_ERROR(failed.End(Release::FAILED));
     SWARM_ASSIGN_OR_RETURN(releases, ListReleases(run.client, failed.stack()));
     return Status::Ok();

@@ -70,8 +70,9 @@ Status ListStacks(Invocation& run) {
     run.out += base::WriteJson(list, 2) + "\n";
     return Status::Ok();
   }
-  const bool well = std::ranges::none_of(rows, task_counts::NeedsAttention, &StackRow::state);
-  const Column::Use use = well ? Column::Use::kField : Column::Use::kShown;
+  const bool all_healthy =
+      std::ranges::none_of(rows, task_counts::NeedsAttention, &StackRow::state);
+  const Column::Use use = all_healthy ? Column::Use::kField : Column::Use::kShown;
   ShowRows(run, form, rows, ListTable(), {"Name", "Services", {"State", use}, {"Problem", use}},
            [](const StackRow& row) {
              return std::vector<std::string>{row.name, std::to_string(row.services),

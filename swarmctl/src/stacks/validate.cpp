@@ -155,13 +155,13 @@ Status ProbeServices(Client& client, const WriteList& writes, Refusals* refusals
 }
 
 Result<Refusals> FindRefusals(Invocation& run, const WriteList& writes, std::string* unchecked) {
-  constexpr const char* kRest =
+  constexpr const char* kPartialCheckSuffix =
       ", so each service was checked alone; networks, secrets, configs and images may still be "
       "refused when they are written";
   Refusals refusals;
   if (writes.origins().empty()) return refusals;
   if (const Status bad = validation::CheckRequest(writes.request()); !bad.ok()) {
-    *unchecked = bad.message() + kRest;
+    *unchecked = bad.message() + kPartialCheckSuffix;
   } else {
     auto all = AskForRefusals(run, validation::kValidateDeployment, writes);
     if (all.status().code() != Code::kUnimplemented) return all;
@@ -169,7 +169,8 @@ Result<Refusals> FindRefusals(Invocation& run, const WriteList& writes, std::str
     if (rights.ok()) refusals = *rights;
     if (!rights.ok() && rights.status().code() != Code::kUnimplemented) return rights;
     if (writes.has_more_than_services()) {
-      *unchecked = absl::StrCat("the leader is a Docker Engine or an earlier release", kRest);
+      *unchecked =
+          absl::StrCat("the leader is a Docker Engine or an earlier release", kPartialCheckSuffix);
     }
   }
   SWARM_RETURN_IF_ERROR(ProbeServices(run.client, writes, &refusals));
@@ -209,19 +210,19 @@ Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan,
   }
   // Report obstacles only if the manager refused nothing, because the advice to wait for new nodes
   // would not help with a refusal.
-  const bool obstructed = plan->errors.empty() && !run.flags.Bool("no-validate");
-  if (obstructed) plan->errors = plan->obstacles;
+  const bool reports_obstacles = plan->errors.empty() && !run.flags.Bool("no-validate");
+  if (reports_obstacles) plan->errors = plan->obstacles;
   const std::size_t count = plan->errors.size();
   if (count == 0) return Status::Ok();
   for (std::size_t i = 0; i < std::min(count, kMostErrors); ++i) {
     run.Complain({Code::kInvalidArgument, EscapedButForHint(plan->errors[i])});
   }
-  return {
-      Code::kInvalidArgument,
-      absl::StrCat(
-          "stack ", Escaped(stack), " was not changed",
-          count > kMostErrors ? absl::StrCat("; there are ", count, " errors") : "",
-          obstructed ? "; to deploy it for nodes that will join later, add --no-validate" : "")};
+  return {Code::kInvalidArgument,
+          absl::StrCat("stack ", Escaped(stack), " was not changed",
+                       count > kMostErrors ? absl::StrCat("; there are ", count, " errors") : "",
+                       reports_obstacles
+                           ? "; to deploy it for nodes that will join later, add --no-validate"
+                           : "")};
 }
 
 }  // namespace swarm::ctl

@@ -194,9 +194,9 @@ Status PruneVolumes(Invocation& run) {
   std::uint64_t count = 0;
   std::uint64_t bytes = 0;
   // Skip a node after it failed to answer, because each further call would time out too.
-  std::set<std::string> silent_nodes;
+  std::set<std::string> unreachable_nodes;
   for (const LocalVolume& copy : copies) {
-    if (silent_nodes.contains(copy.node_id())) continue;
+    if (unreachable_nodes.contains(copy.node_id())) continue;
     const Status status =
         ChangeCopy(run.client, "RemoveLocalVolume", copy.volume().name(), copy.node_id()).status();
     if (status.ok()) {
@@ -206,7 +206,7 @@ Status PruneVolumes(Invocation& run) {
     }
     run.Complain(status);
     if (status.code() == Code::kDeadlineExceeded || status.code() == Code::kUnavailable) break;
-    if (status.code() == Code::kAborted) silent_nodes.insert(copy.node_id());
+    if (status.code() == Code::kAborted) unreachable_nodes.insert(copy.node_id());
   }
   run.out += absl::StrCat("Deleted ", count, count == 1 ? " volume (" : " volumes (",
                           IecBytes(bytes), ").\n");

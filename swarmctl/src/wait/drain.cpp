@@ -107,7 +107,7 @@ Result<bool> FindWaitingServices(Client& client, const std::string& node_id,
 // Waits for the leader's decision, because only the leader knows whether a service can run away
 // from its project's machine.
 void WarnOfWaitingProjects(Invocation& run, const pb::Node& node) {
-  constexpr int kMostLooks = 20;
+  constexpr int kMaxPolls = 20;
   pb::ListTasksRequest::Filters on_node;
   on_node.add_node_ids(node.id());
   const auto tasks = ListTasks(run.client, on_node);
@@ -120,10 +120,10 @@ void WarnOfWaitingProjects(Invocation& run, const pb::Node& node) {
   }
   if (services.service_ids().empty()) return;
   std::set<std::string> waiting;
-  for (int looks = 1;; ++looks) {
+  for (int polls = 1;; ++polls) {
     waiting.clear();
     const Result<bool> decided = FindWaitingServices(run.client, node.id(), services, &waiting);
-    if (!decided.ok() || *decided || looks == kMostLooks ||
+    if (!decided.ok() || *decided || polls == kMaxPolls ||
         !run.environment.pause(std::chrono::milliseconds(100)))
       break;
   }
@@ -138,7 +138,7 @@ Status AwaitDrain(Invocation& run, const std::string& node_id) {
   Pacer pacer(run, "node");
   pacer.Describe(name, "");
   SWARM_RETURN_IF_ERROR(pacer.Begin());
-  std::set<std::string> said;
+  std::set<std::string> printed_reasons;
   for (std::ptrdiff_t shown = -1;;) {
     const SteadyTime began = run.environment.steady();
     const auto left = FindUndrainedTasks(run.client, node_id);
@@ -149,11 +149,12 @@ Status AwaitDrain(Invocation& run, const std::string& node_id) {
       pacer.Describe(name, text);
       if (std::exchange(shown, left->count) != left->count)
         run.err += Escaped(name) + ": " + text + "\n";
-      const bool first = said.empty();
+      const bool first = printed_reasons.empty();
       for (const std::string& reason : left->reasons) {
-        if (said.insert(reason).second) run.err += Escaped(absl::StrCat(name, ": ", reason)) + "\n";
+        if (printed_reasons.insert(reason).second)
+          run.err += Escaped(absl::StrCat(name, ": ", reason)) + "\n";
       }
-      if (first && !said.empty()) {
+      if (first && !printed_reasons.empty()) {
         run.err += "To stop such tasks anyway, use `swarmctl node drain " + node_id +
                    " --force --wait`.\n";
       }

@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 using google::protobuf::util::MessageDifferencer;
 
-constexpr Duration kAskNodesAgain = 2s;
+constexpr Duration kNodeListMaxAge = 2s;
 
 TaskPtr SharedTask(const pb::Task& task) {
   return std::make_shared<const Task>(TaskFromProto(task));
@@ -142,15 +142,15 @@ Status Observer::ApplyToService(const pb::WatchMessage::Event& event) {
 
 void Observer::ApplyToTask(const pb::WatchMessage::Event& event) {
   const pb::Task& task = event.object().task();
-  const auto place = places_.find(task.id());
+  const auto place = task_indices_.find(task.id());
   if (event.action() == pb::WATCH_ACTION_REMOVE) {
-    if (place == places_.end()) return;
-    places_[seen_.tasks.back()->id] = place->second;
+    if (place == task_indices_.end()) return;
+    task_indices_[seen_.tasks.back()->id] = place->second;
     std::swap(seen_.tasks[place->second], seen_.tasks.back());
     seen_.tasks.pop_back();
-    places_.erase(task.id());
-  } else if (place == places_.end()) {
-    places_[task.id()] = seen_.tasks.size();
+    task_indices_.erase(task.id());
+  } else if (place == task_indices_.end()) {
+    task_indices_[task.id()] = seen_.tasks.size();
     seen_.tasks.push_back(SharedTask(task));
   } else if (task.meta().version().index() > seen_.tasks[place->second]->version) {
     seen_.tasks[place->second] = SharedTask(task);
@@ -168,9 +168,9 @@ Status Observer::AskForAll() {
   filters.add_service_ids(id_);
   SWARM_ASSIGN_OR_RETURN(const auto tasks, ListTasks(client_, filters));
   seen_.tasks.clear();
-  places_.clear();
+  task_indices_.clear();
   for (const pb::Task& task : tasks) {
-    places_[task.id()] = seen_.tasks.size();
+    task_indices_[task.id()] = seen_.tasks.size();
     seen_.tasks.push_back(SharedTask(task));
   }
   return Status::Ok();
@@ -179,13 +179,14 @@ Status Observer::AskForAll() {
 Status Observer::AskForNodes() {
   if (!DependsOnNodes(seen_)) {
     seen_.nodes.clear();
-    nodes_asked_.reset();
+    nodes_listed_at_.reset();
     return Status::Ok();
   }
   const SteadyTime now = clock_();
-  if (listens() && nodes_asked_ && now - *nodes_asked_ < kAskNodesAgain) return Status::Ok();
+  if (listens() && nodes_listed_at_ && now - *nodes_listed_at_ < kNodeListMaxAge)
+    return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(seen_.nodes, AllNodes(client_));
-  nodes_asked_ = now;
+  nodes_listed_at_ = now;
   return Status::Ok();
 }
 

@@ -41,8 +41,8 @@ class Observer {
   Feed feed_;
   bool complete_ = false;  // whether seen_ includes every change taken from the feed
   Observation seen_;
-  std::map<std::string, std::size_t> places_;  // indices into seen_.tasks, by task ID
-  std::optional<SteadyTime> nodes_asked_;      // when seen_.nodes was listed
+  std::map<std::string, std::size_t> task_indices_;  // indices into seen_.tasks, by task ID
+  std::optional<SteadyTime> nodes_listed_at_;        // when seen_.nodes was listed
 };
 
 // Asks for many services and their tasks, with a few calls for each hundred. The result is keyed by

@@ -4,22 +4,22 @@
 
 namespace swarm::ctl {
 
-Status Pacer::Rest(Duration least, Duration look_took) {
+Status Pacer::Rest(Duration least, Duration poll_duration) {
   // Polling many tasks is expensive for the manager, so pause in proportion to the poll's duration.
-  constexpr int kRestPerLook = 4;
-  Duration rest = std::max(least, look_took * kRestPerLook);
+  constexpr int kPauseToPollRatio = 4;
+  Duration rest = std::max(least, poll_duration * kPauseToPollRatio);
   if (const auto left = run_.client.TimeLeft()) rest = std::min(rest, *left);
   return Pause(rest);
 }
 
 Status Pacer::Tolerate(const Status& error) {
   // The managers may be electing a leader, or one may be restarting.
-  constexpr Duration kMostSilence = std::chrono::minutes(1);
+  constexpr Duration kMaxUnreachableTime = std::chrono::minutes(1);
   SWARM_RETURN_IF_ERROR(CheckTimeout());
   if (error.code() != Code::kUnavailable) return error;
   const SteadyTime now = run_.environment.steady();
-  if (!silent_since_) silent_since_ = now;
-  return now - *silent_since_ > kMostSilence ? error : Status::Ok();
+  if (!unreachable_since_) unreachable_since_ = now;
+  return now - *unreachable_since_ > kMaxUnreachableTime ? error : Status::Ok();
 }
 
 Status Pacer::Pause(Duration duration) {

@@ -28,12 +28,12 @@ class Pacer {
   // swarmctl. Fails after an interrupt or the timeout, so a loop may also call it as a check.
   Status Begin() { return Pause(Duration::zero()); }
   // Pauses for at least `least`, and longer after a poll that kept the manager busy.
-  Status Rest(Duration least, Duration look_took);
+  Status Rest(Duration least, Duration poll_duration);
 
   // Returns OK if the manager may come back, so that the loop should go on after this error.
   Status Tolerate(const Status& error);
   // Call it after a successful poll. It restarts the time for which Tolerate accepts errors.
-  void Answered() { silent_since_.reset(); }
+  void Answered() { unreachable_since_.reset(); }
 
  private:
   Status Pause(Duration duration);
@@ -43,7 +43,7 @@ class Pacer {
   const char* const kind_;
   std::string subject_;
   std::string progress_;
-  std::optional<SteadyTime> silent_since_;
+  std::optional<SteadyTime> unreachable_since_;
 };
 
 }  // namespace swarm::ctl

@@ -28,12 +28,12 @@ using ::swarmd::v1::RolloutProgress;
 // The leader enforces the timeout. This extra time lets it report the outcome, even after an
 // election.
 constexpr Duration kTimeForOutcome = std::chrono::seconds(20);
-constexpr Duration kPauseInPipe = std::chrono::seconds(10);
+constexpr Duration kProgressLineInterval = std::chrono::seconds(10);
 
 class RolloutDisplay {
  public:
   // With `at_once`, output that is not a terminal gets each service's state at once, instead of
-  // after kPauseInPipe.
+  // after kProgressLineInterval.
   RolloutDisplay(Invocation& run, std::string stack, bool at_once)
       : run_(run),
         stack_(std::move(stack)),
@@ -56,7 +56,7 @@ class RolloutDisplay {
     std::vector<std::string> lines;
     for (const RolloutProgress::Waiting& waiting : progress.waiting()) {
       // The terminal's block has only one line per service, so print advice as a separate log line.
-      if (columns_ != 0 || IsWorthALine(waiting))
+      if (columns_ != 0 || ShouldPrintLine(waiting))
         Log(waiting.service(), columns_ == 0 ? waiting.log_line() : waiting.advice());
       if (lines.size() == kMostLines) continue;
       // Shorten the task names, which would repeat the service's name.
@@ -91,18 +91,18 @@ class RolloutDisplay {
 
  private:
   // For output that is not a terminal: a new reason for waiting is printed at once, and other
-  // progress at most once per kPauseInPipe.
-  bool IsWorthALine(const RolloutProgress::Waiting& waiting) {
+  // progress at most once per kProgressLineInterval.
+  bool ShouldPrintLine(const RolloutProgress::Waiting& waiting) {
     const SteadyTime now = run_.environment.steady();
     SteadyTime& last =
-        logged_at_.try_emplace(waiting.service(), at_once_ ? now - kPauseInPipe : now)
+        logged_at_.try_emplace(waiting.service(), at_once_ ? now - kProgressLineInterval : now)
             .first->second;
     const std::string& line = waiting.log_line();
     std::string reason = line.substr(std::min(line.find(" ("), line.size()));
     if (reason.empty()) reason = waiting.advice();
     std::erase_if(reason, [](unsigned char c) { return std::isdigit(c) != 0; });
     const bool is_new = !reason.empty() && reasons_.insert(waiting.service() + reason).second;
-    if (!is_new && now - last < kPauseInPipe) return false;
+    if (!is_new && now - last < kProgressLineInterval) return false;
     last = now;
     return true;
   }
@@ -207,7 +207,7 @@ Status DriveRollout(Invocation& run, const std::string& stack,
   rollout::Rollout steps(plan);
   RolloutDisplay display(run, stack, false);
   Pacer pacer(run);
-  for (std::optional<Duration> look_took;;) {
+  for (std::optional<Duration> poll_duration;;) {
     auto call = steps.NextCall(run.environment.steady());
     const RolloutProgress progress = steps.TakeProgress();
     display.Show(progress);
@@ -224,13 +224,13 @@ Status DriveRollout(Invocation& run, const std::string& stack,
     }
     if (!progress.waiting().empty())
       pacer.Describe(progress.waiting(0).service(), progress.waiting(0).status_line());
-    Status status = look_took ? pacer.Rest(kPollInterval, *look_took) : pacer.Begin();
+    Status status = poll_duration ? pacer.Rest(kPollInterval, *poll_duration) : pacer.Begin();
     if (status.ok()) {
       const SteadyTime began = run.environment.steady();
-      const Status looked = ObserveWatched(run, steps);
-      look_took = run.environment.steady() - began;
-      status = looked.ok() ? looked : pacer.Tolerate(looked);
-      if (status.ok()) looked.ok() ? pacer.Answered() : display.ShowNoManager();
+      const Status polled = ObserveWatched(run, steps);
+      poll_duration = run.environment.steady() - began;
+      status = polled.ok() ? polled : pacer.Tolerate(polled);
+      if (status.ok()) polled.ok() ? pacer.Answered() : display.ShowNoManager();
     }
     if (!status.ok())
       status.code() == Code::kDeadlineExceeded ? steps.TimeOut() : steps.Abort(status);
