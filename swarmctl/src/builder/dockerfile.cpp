@@ -75,6 +75,7 @@ std::vector<Instruction> ReadInstructions(const std::string& text) {
   return out;
 }
 
+// Returns a text that differs on each build, for files whose changes cannot be detected.
 std::string UniqueState() {
   return std::to_string(std::chrono::system_clock::now().time_since_epoch().count());
 }
@@ -119,6 +120,8 @@ std::string StateOfMount(std::string flag, const std::string& context) {
   return StateOfFiles(source.find('$') == std::string::npos ? context + "/" + source : context);
 }
 
+// Follows `stage` (the last stage if empty) through the FROM lines to its base image. Returns "" if
+// a later stage uses that image too; see AdaptedDockerfile::base.
 std::string BaseOfStage(const std::vector<Instruction>& all, std::string stage) {
   std::set<std::string> later;
   bool is_replaced = false;
@@ -184,12 +187,12 @@ AdaptedDockerfile AdaptToBuildah(const std::string& text, const convert::Build& 
     }
     out.text += instruction.text;
     if (instruction.keyword != "FROM") continue;
-    const bool is_alone =
+    const bool is_empty_stage =
         i + 1 == all.size() || all[i + 1].keyword.empty() || all[i + 1].keyword == "FROM";
     if (!foreign_platform.empty()) {
       // Without this label, the cache reuses another platform's steps if the base is the same.
       absl::StrAppend(&out.text, "\nLABEL swarmd.platform=", foreign_platform, "\n");
-    } else if (is_alone && !build.labels.empty()) {
+    } else if (is_empty_stage && !build.labels.empty()) {
       // With --label, a stage without steps would yield a new image on every build.
       out.text += "\nLABEL swarmd.stage=empty\n";
     }

@@ -31,6 +31,7 @@ enum class ImageSource : unsigned char {
   kEarlierBuild,  // a build that the cluster already has
 };
 
+// The state of one service's image during planning and building.
 struct ServiceImage {
   std::string subject() const { return "service " + spec->annotations().name(); }
   const std::string& image() const { return spec->task().container().image(); }
@@ -108,6 +109,8 @@ void KeepStoredImage(ServiceImage& service) {
       DigestIn(image).empty() ? std::vector<ImagePlatform>() : PlatformsOf(*service.stored));
 }
 
+// Gives the service its stored image until the build replaces that image, and notes the
+// architectures on which the service runs now.
 void KeepUntilBuilt(ServiceImage& service) {
   KeepStoredImage(service);
   for (const ImagePlatform& platform : PlatformsOf(*service.stored))
@@ -150,7 +153,8 @@ class StackImages::Impl {
     SWARM_RETURN_IF_ERROR(CheckImageFlags(run_));
     for (ServiceImage& service : services_) {
       if (service.stored != nullptr) KeepLogin(*service.stored, service.spec);
-      if (service.build != nullptr) SWARM_RETURN_IF_ERROR(About(service, PlanBuild(service)));
+      if (service.build != nullptr)
+        SWARM_RETURN_IF_ERROR(WithServiceContext(service, PlanBuild(service)));
     }
     FindProviders();
     std::set<ImageQuery> queries;
@@ -216,7 +220,7 @@ class StackImages::Impl {
   }
 
  private:
-  static Status About(const ServiceImage& service, const Status& status) {
+  static Status WithServiceContext(const ServiceImage& service, const Status& status) {
     if (status.ok()) return status;
     return status.WithContext(service.build->place + ": " + service.subject());
   }
@@ -224,7 +228,7 @@ class StackImages::Impl {
     return (service.provider != nullptr ? *service.provider : service).source ==
            ImageSource::kBuild;
   }
-  bool IsForced(const ServiceImage& service) const {
+  bool IsBuildForced(const ServiceImage& service) const {
     return run_.flags.Bool("build") || service.build->image.empty() ||
            service.build->pull_policy == "build";
   }
@@ -341,6 +345,7 @@ class StackImages::Impl {
     return Status::Ok();
   }
 
+  // Sets ServiceImage::provider of each service.
   void FindProviders() {
     std::map<std::string, const ServiceImage*> providers;
     for (const ServiceImage& service : services_) {
@@ -365,7 +370,7 @@ class StackImages::Impl {
       service.query = ImageQuery{service.image(), login, ""};
     }
     if (service.source != ImageSource::kBuild) return Status::Ok();
-    const bool may_be_pulled = !IsForced(service) && !KeepsRunningBuilds(service) &&
+    const bool may_be_pulled = !IsBuildForced(service) && !KeepsRunningBuilds(service) &&
                                service.build->pull_policy != "never" && ResolveMode() != "never" &&
                                LoadedDigest(service.name).empty();
     if (!service.pushed && !may_be_pulled) return Status::Ok();
@@ -382,6 +387,7 @@ class StackImages::Impl {
     return service.runs_build() && !PrefersPull(service.build->pull_policy);
   }
 
+  // Returns whether to ask a registry for the digest of the service's image.
   bool ShallResolve(const ServiceImage& service) {
     if (ResolveMode() == "never" || services::RegistryOf(service.image()).empty()) return false;
     const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
@@ -395,7 +401,8 @@ class StackImages::Impl {
   bool FollowsTag(const ServiceImage& service, bool has_digest) {
     if (!ResolveMode().empty()) return ResolveMode() == "always";
     if (service.wanted->always_pulls) return true;
-    // If the leader does not pin tags, the digest must be refreshed here, or it would never change.
+    // A leader that pins tags stores each service's digest itself. With any other leader, a digest
+    // in the spec must be refreshed here, or it would never change.
     return has_digest && !PinsTags();
   }
   bool PinsTags() { return ClusterImages().ok() && ClusterImages()->pins_tags(); }
@@ -407,10 +414,10 @@ class StackImages::Impl {
     const Result<RegistryImage>& answer = answers_.at(*service.query);
     service.takes_tag =
         answer.ok() ? answer->label == service.name : answer.status().code() == Code::kNotFound;
-    if (IsForced(service) || KeepsRunningBuilds(service)) return Status::Ok();
+    if (IsBuildForced(service) || KeepsRunningBuilds(service)) return Status::Ok();
     const bool pulls = answer.ok() && PrefersPull(service.build->pull_policy);
-    // Many names are not meant for Docker Hub, and it answers them with unclear errors. So an error
-    // prevents only a build that would be pushed.
+    // Docker Hub answers with unclear errors for names that are only meant for local builds. So a
+    // registry's error prevents a build only if the image would be pushed.
     if (!pulls && (service.takes_tag || (!answer.ok() && !service.pushed))) return Status::Ok();
     service.source = ImageSource::kName;
     if (!pulls) {
@@ -431,6 +438,7 @@ class StackImages::Impl {
     return Status::Ok();
   }
 
+  // Sets the image of a service without a build, from the registry's answer or the stored service.
   void Resolve(ServiceImage& service) {
     const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
     const std::string digest = same ? DigestIn(service.stored->task().container().image()) : "";
@@ -510,28 +518,31 @@ class StackImages::Impl {
   Result<BuiltImage> BuildWithBases(const ServiceImage& service, std::string platform,
                                     std::size_t depth) {
     if (depth == services_.size())
-      return About(service, {Code::kInvalidArgument, "its additional_contexts form a cycle"});
+      return WithServiceContext(service,
+                                {Code::kInvalidArgument, "its additional_contexts form a cycle"});
     const bool listed = !service.build->platforms.empty();
     if (listed && !service.platforms.contains(platform)) platform = *service.platforms.begin();
     for (const ServiceImage* base : service.bases) {
       if (base->source == ImageSource::kBuild)
         SWARM_RETURN_IF_ERROR(BuildWithBases(*base, platform, depth + 1).status());
     }
-    // With --platform, builders may ignore their local base images, so omit it where possible.
-    const bool by_default = !listed && platforms_.size() == 1 && IsOfThisMachine(platform);
-    Result<BuiltImage> built = BuildOnce(service, by_default ? "" : platform);
-    const auto misses = [&] {
+    // With --platform, builders may ignore their local base images, so omit the flag where
+    // possible.
+    const bool omits_platform = !listed && platforms_.size() == 1 && IsOfThisMachine(platform);
+    Result<BuiltImage> built = BuildOnce(service, omits_platform ? "" : platform);
+    const auto has_wrong_architecture = [&] {
       return built.ok() && platform.starts_with("linux/") &&
              built->platform.architecture != ArchitectureIn(platform);
     };
-    if (by_default && misses()) built = BuildOnce(service, platform);
+    if (omits_platform && has_wrong_architecture()) built = BuildOnce(service, platform);
     // Retry without the cache: without BuildKit, docker's cache mixes up the platforms of FROM
     // scratch.
-    if (**builder_ == Builder::kDocker && misses()) built = BuildOnce(service, platform, true);
+    if (**builder_ == Builder::kDocker && has_wrong_architecture())
+      built = BuildOnce(service, platform, true);
     if (!listed && built.ok() && !built->wrong_base.empty())
       built = Status(Code::kFailedPrecondition,
                      "its base image " + built->wrong_base + " is not for " + platform);
-    if (misses())
+    if (has_wrong_architecture())
       built = Status(Code::kFailedPrecondition, ProgramOf(**builder_) + " made an image for " +
                                                     built->platform.architecture +
                                                     ", and the nodes need " + platform);
@@ -543,7 +554,8 @@ class StackImages::Impl {
              "`apt install qemu-user-static`; or build on such a machine, or give the service "
              "another `platform`";
     }
-    return About(service, {built.status().code(), "building " + service.name + " failed: " + why});
+    return WithServiceContext(
+        service, {built.status().code(), "building " + service.name + " failed: " + why});
   }
 
   // Services with the same build and name share the image, also with no_cache.
@@ -566,6 +578,7 @@ class StackImages::Impl {
     return built_.emplace(key, BuildImage(run_, **builder_, build, service.name)).first->second;
   }
 
+  // Loads the built images into the cluster or pushes them, and sets the result in the spec.
   Status Deliver(ServiceImage& service) {
     for (const Status& failure : service.failures) {
       run_.Warn(Join(Split(failure.message(), '\n'), "; "));
@@ -585,7 +598,7 @@ class StackImages::Impl {
     const auto image = service.pushed ? Push(service, id, ids) : Load(service, id, ids);
     const std::string step = service.pushed ? "pushing " : "loading ";
     SWARM_RETURN_IF_ERROR(
-        About(service, image.status().WithContext(step + service.name + " failed")));
+        WithServiceContext(service, image.status().WithContext(step + service.name + " failed")));
     ReplaceImage(service, *image, platforms);
     return Status::Ok();
   }
@@ -635,7 +648,7 @@ class StackImages::Impl {
   std::set<std::string> platforms_;  // of all builds
   ImageAnswers answers_;
   std::map<std::vector<std::string>, Result<BuiltImage>> built_;  // by the builder's command
-  std::map<std::string, std::string> digests_;                    // of what was loaded or pushed
+  std::map<std::string, std::string> digests_;                    // of loaded and pushed images
 };
 
 std::vector<FlagSpec> StackImageFlags() {

@@ -45,8 +45,8 @@ Status CheckMode(Node* node, const std::string& what, Context* context) {
   if (!mode || *mode < 0 || *mode > kHighest) {
     return WrongShape(*node, what, "a mode such as 0440");
   }
-  // Tools print decimal modes such as 256 and 292. The patterns below suggest that a person meant
-  // octal.
+  // Tools print decimal modes such as 256 and 292, which need no warning. Warn only of numbers such
+  // as 644 or 1777, where a person probably meant octal.
   const bool looks_octal =
       written == "1777" || (written.size() == 3 && written[0] != '0' &&
                             written.find_first_not_of("04567") == written.npos);
@@ -76,7 +76,7 @@ Status CheckSize(Node* node, const Key& key, const std::string& what) {
 }
 
 // The parsers of flags put advice on a second line, but an error about a file has one line.
-Status Explained(const Status& status, const Node& node, const std::string& what) {
+Status AsFileError(const Status& status, const Node& node, const std::string& what) {
   if (status.ok()) return status;
   return ErrorAt(node.place, what + ": " + base::Join(base::Split(status.message(), '\n'), "; "));
 }
@@ -128,16 +128,16 @@ Status CheckScalar(Node* node, const Key& key, const std::string& what, Context*
   if (key.shape == Shape::kWord) return CheckWord(*node, key, what);
   if (node->kind != Kind::kScalar) return WrongShape(*node, what, "a text");
   if (key.shape == Shape::kCpus)
-    return Explained(ParseNanoCpus(node->scalar).status(), *node, what);
+    return AsFileError(ParseNanoCpus(node->scalar).status(), *node, what);
   if (key.shape != Shape::kDuration) return Status::Ok();
-  return Explained(gotext::ParseDuration(node->scalar).status(), *node, what);
+  return AsFileError(gotext::ParseDuration(node->scalar).status(), *node, what);
 }
 
 void KeepAsText(Node* scalar, Context* context) {
-  const std::string dockers = DecimalText(*scalar);
-  if (dockers != scalar->scalar) {
+  const std::string docker_spelling = DecimalText(*scalar);
+  if (docker_spelling != scalar->scalar) {
     context->Warn(scalar->place, scalar->scalar + " is kept as written, but Docker reads it as " +
-                                     dockers + "; put it in quotes");
+                                     docker_spelling + "; put it in quotes");
   }
   scalar->quoted = true;
 }
