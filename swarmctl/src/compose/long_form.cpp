@@ -216,7 +216,7 @@ class LongFormConverter {
         KeepAsText(&value, context_);
         SWARM_RETURN_IF_ERROR(Path(&value, key));
       } else if (value.kind != Kind::kNull) {
-        return WrongShape(value, Below(what, entry.key), "a text");
+        return WrongShape(value, Below(what, entry.key), "a string");
       } else if (key.shape == Shape::kPairs && value.tag != kResetTag) {
         Reshape(&value, TextNode("", entry.place));
         SWARM_RETURN_IF_ERROR(Path(&value, key));

@@ -88,7 +88,7 @@ Status WrongShape(const Node& node, const std::string& what, const std::string& 
   if (node.kind == Kind::kScalar && wanted.starts_with("a list")) {
     hint = node.scalar.starts_with('-') ? "; write a space after the dash"
                                         : "; write each item on a line that begins with \"- \"";
-  } else if (node.kind == Kind::kMap && node.entries.size() == 1 && wanted == "a text") {
+  } else if (node.kind == Kind::kMap && node.entries.size() == 1 && wanted == "a string") {
     hint = "; a string with \": \" or braces in it needs quotes";
   }
   return ErrorAt(node.place, what + " must be " + wanted + ", not " + Describe(node) + hint);
@@ -126,7 +126,7 @@ Status CheckScalar(Node* node, const Key& key, const std::string& what, Context*
   }
   node->quoted = true;
   if (key.shape == Shape::kWord) return CheckWord(*node, key, what);
-  if (node->kind != Kind::kScalar) return WrongShape(*node, what, "a text");
+  if (node->kind != Kind::kScalar) return WrongShape(*node, what, "a string");
   if (key.shape == Shape::kCpus)
     return AsFileError(ParseNanoCpus(node->scalar).status(), *node, what);
   if (key.shape != Shape::kDuration) return Status::Ok();

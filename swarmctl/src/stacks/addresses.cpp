@@ -8,6 +8,7 @@
 #include "output/listing.h"
 #include "output/words.h"
 #include "privileges/labels.h"
+#include "privileges/publish_addresses.h"
 #include "stacks/cluster_state.h"
 
 namespace swarm::ctl {
@@ -52,12 +53,27 @@ std::string PortList(std::vector<std::string> ports) {
                       count > kMostPorts ? absl::StrCat(" and ", count - kMostPorts, " more") : "");
 }
 
-std::string PublishAddressOf(const pb::ServiceSpec& spec) {
+// Returns the addresses to which a label restricts the service's ports in mode host, such as
+// "127.0.0.1", or "127.0.0.1:8080, 10.0.0.1:53" if the ports differ. Returns "" without that label.
+std::string PublishAddressesOf(const pb::ServiceSpec& spec) {
   const std::string key(privileges::kPublishAddressLabel);
+  const auto bracketed = [](const std::string& address) {
+    return address.find(':') == std::string::npos ? address : "[" + address + "]";
+  };
   for (const auto* labels : {&spec.annotations().labels(), &spec.task().container().labels()}) {
     if (!labels->contains(key)) continue;
-    const std::string& address = labels->at(key);
-    return address.find(':') == std::string::npos ? address : "[" + address + "]";
+    const std::string& value = labels->at(key);
+    if (value.find('=') == std::string::npos) return bracketed(value);
+    const auto ports = privileges::ResolveAddresses(value, spec.endpoint().ports());
+    if (!ports.ok()) return "";
+    std::vector<std::string> out;
+    for (auto [port, addresses] : *ports) {
+      if (port.publish_mode() != pb::PortConfig::HOST || port.published_port() == 0) continue;
+      if (addresses.empty()) addresses.emplace_back("0.0.0.0");
+      for (const std::string& address : addresses)
+        out.push_back(absl::StrCat(bracketed(address), ":", port.published_port()));
+    }
+    return Join(out, ", ");
   }
   return "";
 }
@@ -81,8 +97,8 @@ void PrintAddresses(Invocation& run, const std::string& stack) {
       const std::vector<std::string> ports = PortsOf(service, mode);
       if (ports.empty()) continue;
       const bool everywhere = mode == pb::PortConfig::INGRESS;
-      const std::string host = PublishAddressOf(spec);
-      if (host.empty() && everywhere && manager.empty()) manager = HostOfLeader(run.client);
+      const std::string host = everywhere ? "" : PublishAddressesOf(spec);
+      if (everywhere && manager.empty()) manager = HostOfLeader(run.client);
       const std::string example = !host.empty() ? absl::StrCat(", only at ", host)
                                   : everywhere && !manager.empty()
                                       ? absl::StrCat(", such as ", manager, ":", ports.front())

@@ -235,6 +235,16 @@ TEST_F(StackCommandTest, AnAddressIsPrintedOnceAlthoughAnOlderLeaderReportsIt) {
   EXPECT_EQ(Deploy(file).out, "service s_a updated\nservice s_a has the address https://a.test\n");
 }
 
+TEST_F(StackCommandTest, PortsAtDifferentAddressesAreListedWithTheirAddresses) {
+  EXPECT_THAT(Deploy("services: {a: {image: i, ports: ['127.0.0.1:81:80', '10.0.0.1:82:80']}}").out,
+              testing::EndsWith("only at 127.0.0.1:81, 10.0.0.1:82\n"));
+}
+
+TEST_F(StackCommandTest, AnItemThatYamlReadsAsAMappingGetsAHintAboutQuotes) {
+  EXPECT_THAT(Deploy("services: {a: {image: i, command: [echo a: b]}}").err,
+              HasSubstr("needs quotes"));
+}
+
 TEST_F(StackCommandTest, AnAtomicDeploymentPrunesOnlyAfterItHasConverged) {
   Deploy("services: {old: {image: i}}");
   Answer("BeginRelease", Make<swarmd::v1::BeginReleaseResponse>("number: 2 created: true"));
