@@ -44,7 +44,7 @@ TEST_F(EventsTest, ShowsWhatTheManagerReports) {
   EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
   EXPECT_EQ(outcome.out,
             "1970-01-01T02:46:30Z service update s (name=web, replicas.new=3, replicas.old=1)\n");
-  EXPECT_TRUE(manager_->calls.empty()) << "no other question was needed";
+  EXPECT_TRUE(manager_->calls.empty()) << "the Watch stream makes other calls unnecessary";
 }
 
 TEST_F(EventsTest, ChoosesAndFormats) {
@@ -68,7 +68,8 @@ TEST_F(EventsTest, ChoosesAndFormats) {
   EXPECT_THAT(shown({"--since", "soon"}), HasSubstr("Error: --since must be a time"));
 }
 
-// The log has neither times nor previous versions, and only the ID of a removed object.
+// The manager's log has no previous versions. For a removed object, it has only the ID, and no
+// time.
 TEST_F(EventsTest, BeginsWithThePast) {
   watch_->Tell(Make<pb::WatchMessage>(R"(
     events { action: WATCH_ACTION_CREATE object { service { id: "s" spec {
@@ -113,7 +114,7 @@ TEST_F(EventsTest, AsksAgainWhereNothingIsReported) {
   const std::string out = Run({"events"}).out;
   EXPECT_THAT(out, HasSubstr("service update s (name=web, replicas.new=3, replicas.old=1)\n"));
   EXPECT_THAT(out, HasSubstr("service remove s (name=web)\n"));
-  EXPECT_THAT(out, Not(HasSubstr("create"))) << "it was there before";
+  EXPECT_THAT(out, Not(HasSubstr("create"))) << "the service existed before the command began";
 }
 
 // A screen that types the given keys, and records what was drawn.
@@ -189,8 +190,8 @@ TEST_F(TopTest, SortsAndScrolls) {
   const auto seen = Typed({"r", "rs", "sr", "G", "k"}, {8, 80});
   ASSERT_EQ(seen.size(), 6U);
   EXPECT_THAT(seen[0], HasSubstr("web.4 "));
-  EXPECT_THAT(seen[0], Not(HasSubstr("web.5 "))) << "four rows have room";
-  EXPECT_THAT(seen[1], HasSubstr("web.11 ")) << "the other way round";
+  EXPECT_THAT(seen[0], Not(HasSubstr("web.5 "))) << "only four rows fit";
+  EXPECT_THAT(seen[1], HasSubstr("web.11 ")) << "the order is reversed";
   EXPECT_THAT(seen[4], HasSubstr("Since ^"));
 }
 
@@ -208,7 +209,7 @@ TEST_F(TopTest, FollowsWhatTheManagerReports) {
   ASSERT_EQ(seen.size(), 2U);
   EXPECT_THAT(seen[0], HasSubstr("1 service;"));
   EXPECT_THAT(seen[1], HasSubstr("0 services"));
-  EXPECT_EQ(manager_->calls["ListTasks"], 1) << "it only listens";
+  EXPECT_EQ(manager_->calls["ListTasks"], 1) << "later changes come from the Watch stream";
 }
 
 TEST_F(TopTest, TakesKeysWhileTheLeaderGivesNoUsage) {
@@ -220,7 +221,7 @@ TEST_F(TopTest, TakesKeysWhileTheLeaderGivesNoUsage) {
   const auto seen = Typed(std::vector<std::string>(10), {24, 120});
   ASSERT_EQ(seen.size(), 11U);
   EXPECT_THAT(seen[2], HasSubstr("25.0%"));
-  EXPECT_THAT(seen[10], Not(HasSubstr("25.0%"))) << "old figures are unknown";
+  EXPECT_THAT(seen[10], Not(HasSubstr("25.0%"))) << "outdated figures are shown as unknown";
   EXPECT_EQ(manager_->calls["GetUsage"], 2);
 }
 

@@ -25,8 +25,8 @@ class NetworkCheckTest : public CommandTest {
   static void SetLabel(pb::Node* node, const std::string& label, const std::string& value) {
     (*node->mutable_description()->mutable_engine()->mutable_labels())[label] = value;
   }
-  // The first node reports `members`, which says which nodes hear each other. "c" is a Docker
-  // Engine.
+  // The first node reports `members`, the addresses of the nodes that it gossips with. "c" is a
+  // Docker Engine.
   static pb::ListNodesResponse ThreeNodes(const std::string& members) {
     auto nodes = Make<pb::ListNodesResponse>(Node("a", "10.0.0.1", "") + Node("b", "10.0.0.2", "") +
                                              Node("c", "10.0.0.3", nullptr));

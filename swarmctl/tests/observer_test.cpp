@@ -124,7 +124,7 @@ TEST_F(ObserverTest, AsksForNodesOnlyWhileTasksAreToStop) {
   Look();
   EXPECT_TRUE((*seen_)->IsOnDownNode(*(*seen_)->tasks.at(0)));
   Look();
-  EXPECT_EQ(Calls(), 1) << "not at every look";
+  EXPECT_EQ(Calls(), 1) << "the nodes are not listed on every poll";
   now_ += std::chrono::seconds(3);
   Look();
   EXPECT_EQ(Calls(), 1);
@@ -142,7 +142,7 @@ TEST_F(ObserverTest, BeginsAnewWhenTheManagerStops) {
   next->Tell(pb::WatchMessage());
   Has("ListTasks",
       Make<pb::ListTasksResponse>(R"(tasks { id: "a" meta { version { index: 9 } } })"));
-  EXPECT_EQ(Look()["a"], 9u) << "asked for";
+  EXPECT_EQ(Look()["a"], 9u) << "the tasks were listed again";
   Look();
   EXPECT_TRUE(observer_.listens());
   watch_ = next;

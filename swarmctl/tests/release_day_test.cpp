@@ -1,4 +1,5 @@
-// Tests the messages of commands when a release goes wrong, and the addresses used from a laptop.
+// Tests the messages of commands when a release goes wrong, failover between managers, and ssh
+// addresses.
 #include <gmock/gmock.h>
 
 #include <random>
@@ -102,7 +103,7 @@ TEST_F(ReleaseDayTest, AJobShowsOnlyTheLastFailureOfItsNewestRun) {
   EXPECT_THAT(Run({"service", "ps", "s"}).out,
               testing::AllOf(testing::HasSubstr("\nlast "),
                              testing::Not(testing::ContainsRegex("earlier|repeated"))));
-  EXPECT_EQ(Run({"service", "ps", "s", "-q"}).out, "") << "scripts count these";
+  EXPECT_EQ(Run({"service", "ps", "s", "-q"}).out, "") << "scripts count the IDs that -q prints";
 }
 
 TEST_F(ReleaseDayTest, ADrainWaitsForTheTasksOfServicesWhileTheNodeIsUp) {

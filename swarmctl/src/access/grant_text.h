@@ -9,8 +9,8 @@
 
 namespace swarm::ctl {
 
-// The value of --credentials that stands for the variable. Help texts and hints print the flag's
-// value, so the flag never holds the text itself.
+// The value of --credentials that means "use SWARM_GRANT". Help texts and hints print the flag's
+// value, so the flag never holds the credentials themselves.
 inline constexpr std::string_view kGrantInVariable = "$SWARM_GRANT";
 
 std::string GrantText(const Credentials& credentials);
@@ -25,7 +25,8 @@ Result<Credentials> GrantOfVariable();
 // Returns SWARM_CREDENTIALS if that is set, else kGrantInVariable if SWARM_GRANT is set, else "".
 std::string DefaultCredentials();
 
-// Refuses a grant's text in the place of a folder's path, before an error can print that path.
+// Fails if the user has passed a grant's text where a folder's path belongs. Call it before any
+// error message can print `folder`, which would reveal the credentials.
 Status CheckIsNoGrantText(std::string_view folder);
 
 }  // namespace swarm::ctl

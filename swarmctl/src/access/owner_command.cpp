@@ -21,6 +21,7 @@ bool IsPlain(const std::string& text, std::string_view further) {
          });
 }
 
+// Validates a volume's or an image's name, and returns it as the owner records spell it.
 Result<std::string> OwnedName(const std::string& kind, const std::string& given) {
   if (kind == access::kOwnedImage) {
     SWARM_ASSIGN_OR_RETURN(const auto reference, registry::ParseReference(given));

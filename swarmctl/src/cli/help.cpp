@@ -66,8 +66,8 @@ std::string UsageText(const std::vector<const Command*>& path,
   return out;
 }
 
-// The commands for a word that users know from Compose, kubectl or apt. They are written as they
-// are typed after `path`, unless they belong to another group.
+// Returns the commands to suggest for a word that users know from Compose, kubectl or apt. Each
+// suggestion is relative to `path`, or a whole command line if it belongs to another group.
 std::vector<std::string> Equivalents(const std::vector<const Command*>& path,
                                      std::string_view word) {
   static const std::map<std::string_view, std::vector<std::string>> kEquivalents = {

@@ -10,10 +10,11 @@
 
 namespace swarm::ctl {
 
-// The usage line, and how to see the rest: short enough to leave the error above it on the screen.
+// Returns the usage line and a pointer to --help. It is printed after an error, and is short so
+// that the error stays on the screen.
 std::string UsageHint(const std::vector<const Command*>& path);
 std::string HelpText(const std::vector<const Command*>& path, const std::vector<FlagSpec>& global);
-// `unknown command "x" for "swarmctl service"`, and what may have been meant.
+// Returns `unknown command "x" for "swarmctl service"`, followed by any suggestions.
 std::string UnknownCommandText(const std::vector<const Command*>& path, std::string_view name);
 
 }  // namespace swarm::ctl

@@ -29,7 +29,8 @@ ListChange ChangeOf(const Flags& flags, const std::string& name);
 // Removes, then adds. InvalidArgument if something to remove is not there.
 Status ChangePairs(const ListChange& change,
                    google::protobuf::Map<std::string, std::string>* pairs);
-// Like ChangePairs, for a list. If `end_of_name` is set, the text before it identifies an entry.
+// Like ChangePairs, for a list. If `end_of_name` is set, an entry is identified by its text before
+// that character, such as the '=' of NAME=value.
 Status ChangeTexts(const ListChange& change, google::protobuf::RepeatedPtrField<std::string>* texts,
                    char end_of_name = '\0');
 

@@ -17,7 +17,7 @@ struct Program {
   std::vector<std::string> variables = {};  // "NAME=value", in addition to those of swarmctl
   std::string input = {};                   // its standard input
   std::optional<Duration> timeout = {};     // --timeout applies too
-  std::string input_file = {};              // in place of `input`
+  std::string input_file = {};              // a file to use in place of `input`
   std::size_t max_output = 1 << 20;         // for CaptureProgram
 };
 

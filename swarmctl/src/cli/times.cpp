@@ -26,7 +26,8 @@ std::optional<Duration> ParseAge(std::string text) {
   return base::ParseDuration(text, base::DurationSyntax::kConfig);
 }
 
-// Returns seconds since 1970. A time of day without a date means its most recent occurrence.
+// Returns seconds since 1970. A time of day without a date means its most recent occurrence. A date
+// without a time means the day's beginning, or its end if `is_until` is set.
 std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t now, bool ends) {
   std::string day;
   std::string clock;

@@ -63,6 +63,8 @@ Status AddTiedServices(Invocation& run, const swarmd::v1::ListVolumeNoticesReque
   return Status::Ok();
 }
 
+// Returns the services whose tasks, with the new defaults, will wait for the node that has their
+// local volumes.
 Result<std::set<std::string>> ServicesThatWillWait(Invocation& run,
                                                    const pb::ListServicesResponse& found) {
   // One response holds a limited number of notices, so ask in batches.
@@ -80,6 +82,7 @@ Result<std::set<std::string>> ServicesThatWillWait(Invocation& run,
   return names;
 }
 
+// Returns the paragraph that lists the service labels that take effect with the new defaults.
 Result<std::string> TextOfLabels(Invocation& run, const pb::ListServicesResponse& found) {
   std::map<std::string, std::string> labels;  // by service
   const auto has_own = [](const pb::Service& one) { return services::HasOwnLabels(one.spec()); };

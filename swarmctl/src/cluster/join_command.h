@@ -10,6 +10,7 @@ Command JoinCommand();
 // Prints the line with which a worker joins the cluster.
 Status PrintWorkerJoinLine(Invocation& run);
 
+// Fetches the manager's only cluster object.
 Result<pb::Cluster> TheCluster(Client& client);
 // Returns the address of the leader, or else of any reachable manager.
 Result<std::string> AddressToJoin(Client& client);

@@ -80,12 +80,13 @@ Status AwaitAndCheckNode(Invocation& run) {
   return Status::Ok();
 }
 
+// Makes a call that changes the node's membership, and waits for the node if that restarts it.
 template <class Request>
 Result<State> Change(Invocation& run, const std::string& method, Request request) {
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
   Result<State> state = CallNode(run, method, Payload::Of(std::move(request)));
-  // A node that has left closes its socket right after the answer, which can then be lost. Ask
-  // again.
+  // A node that has left closes its socket right after it answers, so the answer can be lost. Ask
+  // for the node's state instead.
   if (method == "LeaveCluster" && state.status().cause() == Cause::kConnectionLost &&
       AwaitNode(run, kRestartTimeout).ok()) {
     Result<State> now = CallNode(run, "GetMembership", {});
@@ -159,7 +160,8 @@ Status ApplyClusterSettings(Invocation& run, const pb::ClusterSpec& settings) {
   return status;
 }
 
-// Only a manager can validate the settings. If they are bad, a newly created cluster is dissolved.
+// Returns the error for settings that the manager has refused, and dissolves the cluster if it is
+// new. Only a manager can validate settings, so they cannot be checked before the cluster exists.
 Status RefuseSettings(Invocation& run, const Status& why, bool is_new) {
   swarmd::v1::LeaveClusterRequest leave;
   leave.set_force(true);
@@ -190,8 +192,8 @@ std::string StepsToBeginAgain(Invocation& run, const std::string& joined_id) {
          "`, ";
 }
 
-// On a machine with a public and a private address, says which of them the node has taken.
-// `flag` moves the node to the other address.
+// On a machine with a public and a private address, tells the user which of them the node uses
+// (`taken`). `flag` is the flag that would select the other address.
 void NoteAddressChoice(Invocation& run, const State& state, const std::string& taken,
                        const std::string& flag) {
   for (const char* chosen : {"advertise-addr", "listen-addr", "data-path-addr"}) {

@@ -8,7 +8,8 @@ namespace swarm::ctl {
 Command InitCommand();
 Command JoinClusterCommand();
 
-// Works like `init`, but if an interrupted run already created the cluster, does only the rest.
+// Works like `init`. If an interrupted run has already created the cluster, it skips the creation
+// and performs only the remaining steps.
 Status CreateOrFinishCluster(Invocation& run);
 
 }  // namespace swarm::ctl

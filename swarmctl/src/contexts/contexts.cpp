@@ -12,7 +12,7 @@
 namespace swarm::ctl {
 namespace {
 
-// Saves what was learned from a manager's answer. The file is read again, because it may have
+// Saves the context's cluster ID and preferred manager. The file is read again, because it may have
 // changed. Errors are ignored, because a CI job's file may be read-only.
 void SaveAnswer(const Environment& environment, const std::string& name,
                 const SavedContext& context) {

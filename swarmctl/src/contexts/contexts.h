@@ -10,7 +10,7 @@
 
 namespace swarm::ctl {
 
-// Stands for the local socket. It is not stored.
+// The context that means the local socket. It is not stored in the file.
 inline constexpr char kDefaultContext[] = "default";
 
 struct SavedContext {
@@ -19,7 +19,7 @@ struct SavedContext {
   std::string cluster_id = {};  // empty until a manager has answered
   // The ssh address of each node that this user has installed or upgraded, by its id.
   std::map<std::string, std::string> machines = {};
-  std::string preferred = {};  // the manager to try first; it answered when an earlier one failed
+  std::string preferred = {};  // the manager to try first, saved after a failover to it
 };
 
 struct Contexts {

@@ -1,4 +1,4 @@
-// Prints the answer of a described command.
+// Prints the answer of a command that a .proto file describes (see commands.h).
 #pragma once
 
 #include <google/protobuf/message.h>

@@ -1,5 +1,6 @@
-// Commands that .proto files describe: see docs/plugin-protocol.md. A description comes from the
-// cluster, so it can neither replace a command or a flag, nor control the terminal.
+// Commands that .proto files describe: see docs/plugin-protocol.md. A description from the cluster
+// is not trusted: it can neither replace a command or a flag, nor send control characters to the
+// terminal.
 #pragma once
 
 #include <string>
@@ -9,9 +10,11 @@
 
 namespace swarm::ctl::described {
 
-// Adds the commands of the files that this program was built with, also to compiled groups.
+// Adds the commands of the .proto files that swarmctl was built with. A command may join a group
+// that is written in C++.
 void AddShippedCommands(Command& root);
-// `descriptions` is a serialized ListCommandsResponse. Returns what was left out, and why.
+// Adds the commands of the cluster's plugins. `descriptions` is a serialized ListCommandsResponse.
+// Returns a warning for each file or group of commands that was left out.
 std::vector<std::string> AddClusterCommands(Command& root, const std::string& descriptions);
 
 // Asks the leader, and caches the answer for the managers at `socket`.

@@ -88,7 +88,8 @@ Status SetFromText(const FieldDescriptor* field, std::string text, Message* mess
   return Bad(std::string("must be a value of the type ") + field->cpp_type_name());
 }
 
-// Replaces `-` or --file by the secret, which is the last of `count` arguments.
+// Reads a secret argument from standard input (`-`) or from --file, and stores it in `arguments`.
+// The secret is the last of the command's `count` arguments.
 Status ReadSecretArgument(Invocation& run, const std::string& name, std::size_t count,
                           std::vector<std::string>* arguments) {
   const bool given = arguments->size() == count;

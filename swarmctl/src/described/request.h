@@ -1,4 +1,5 @@
-// Makes the request of a described command from its arguments and flags.
+// Builds the request of a command that a .proto file describes (see commands.h) from the user's
+// arguments and flags.
 #pragma once
 
 #include <google/protobuf/message.h>

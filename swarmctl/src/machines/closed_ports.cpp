@@ -88,8 +88,8 @@ class FirewallRules {
   std::map<std::tuple<std::string, std::string, std::string>, std::set<std::string>> ports_;
 };
 
-// Includes the VXLAN port. Nodes test the tunnel only once gossip works, so a closed VXLAN port
-// would otherwise show up only in a second round.
+// Returns the gossip ports and the VXLAN port. Nodes test VXLAN only once gossip works, so without
+// it in this list the user would have to open ports twice.
 std::vector<std::string> OverlayPorts(Client& client) {
   const auto cluster = TheCluster(client);
   const std::uint32_t port = cluster.ok() ? cluster->vxlanudpport() : 0;

@@ -31,7 +31,8 @@ std::string FormerPlugin::SaveForUndo() const {
   std::error_code reported_by_write;
   if (saved) create_directories(folder, reported_by_write);
   const auto save = [&](const std::string& bytes, const char* extension) {
-    // The digest keeps a later failure from overwriting the last good file.
+    // Put the digest in the name, so that a later failed installation cannot overwrite the last
+    // good file.
     const std::string digest = pki::Sha256Digest(bytes);
     const std::string path = folder / (name_ + "-" + digest.substr(digest.size() - 8) + extension);
     saved = saved && WriteFileAtomically(*runtime::MakeLinuxFileSystem(), path, bytes, 0600).ok();

@@ -19,8 +19,8 @@ class FormerPlugin {
   // Fetches the files that `changes` will replace. Call it before the machine gets `changes`.
   Status Read(const RemoteMachine& machine, const MachinePlugins& present,
               const FileChanges& changes);
-  // Saves the files on this machine, and returns the end of a hint with the command that undoes the
-  // installation.
+  // Saves the fetched files on this machine. Returns a phrase that completes the hint "Install a
+  // corrected build, or ..." with the command that undoes the installation.
   std::string SaveForUndo() const;
 
  private:

@@ -58,8 +58,9 @@ Status InstallOrStart(RemoteMachine& machine, ReleaseFolder& folder) {
   return machine.Install(*files);
 }
 
-// Returns the context's name for the new cluster. The context is saved before the cluster is
-// created, so it distinguishes a repeated run from a machine that belongs to another cluster.
+// Returns the name of the new cluster's context. `init` saves the context before it creates the
+// cluster. So if the machine is already in a cluster, a matching context shows that this is a
+// repeated run, and not somebody else's cluster.
 Result<std::string> ContextForNewCluster(Invocation& run, const Contexts& contexts,
                                          const RemoteMachine& machine) {
   const std::string& cluster = machine.facts().cluster_id;

@@ -15,7 +15,7 @@
 namespace swarm::ctl {
 namespace {
 
-// A line of remote_plugins.sh.
+// One line of the output of remote_plugins.sh: "KIND VALUE PATH".
 struct PluginFact {
   std::string kind;
   std::string value;
@@ -60,7 +60,7 @@ void ReadPluginEntry(const std::string& section, const YAML::Node& entry, Machin
   }
 }
 
-// Returns plugins.path.
+// Records in `out` the plugins that swarmd.yaml names. Returns the folders of its plugins.path.
 std::vector<std::string> ReadPluginSections(const std::string& configuration, MachinePlugins* out) {
   std::vector<std::string> path;
   try {

@@ -14,6 +14,8 @@ struct RemoteFile {
 };
 
 struct MachinePlugin {
+  // Whether the user has supplied the plugin's file, and the node is configured to run it or runs
+  // it.
   bool IsUsersAndNeeded() const {
     return (own_file || !builds.empty()) && (settings || !section.empty() || runs);
   }
@@ -40,14 +42,14 @@ Result<MachinePlugins> ReadMachinePlugins(const RemoteMachine& machine, const pb
 
 std::string SettingsPathOf(const std::string& plugin);
 
-// New contents by path. A path without a content is deleted.
+// The new content of each file, by path. nullopt deletes the file.
 using FileChanges = std::map<std::string, std::optional<std::string>>;
 
 Status SendChanges(RemoteMachine& machine, const FileChanges& changes);
 // Checks and applies the changes that were sent, and restarts swarmd. The machine undoes them if
 // swarmd does not come back, even if the ssh connection is lost.
 Status RestartWithChanges(RemoteMachine& machine, const std::string& unlock_key);
-// Sends and makes the changes, without a check or a restart.
+// Sends and applies the changes, without checking them or restarting swarmd.
 Status PutFiles(RemoteMachine& machine, const FileChanges& changes);
 
 }  // namespace swarm::ctl

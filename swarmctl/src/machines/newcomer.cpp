@@ -65,8 +65,8 @@ Result<pb::ListNodesResponse> NodesOnceAddressIsFree(Invocation& run,
   }
 }
 
-// Returns the first free name among these: the replaced node's name, the machine's ssh host name,
-// and its hostname with a number.
+// Returns the first free name among these: the replaced node's name, the host in the machine's ssh
+// address, and the machine's hostname with a number appended.
 std::string FreeNodeName(const RemoteMachine& machine, const std::vector<pb::Node>& replaced,
                          const std::set<std::string>& taken) {
   const auto is_free = [&taken](const std::string& name) {
@@ -84,6 +84,7 @@ std::string FreeNodeName(const RemoteMachine& machine, const std::vector<pb::Nod
   }
 }
 
+// Returns the error that asks for --replace, and lists the data that the replacement would lose.
 Status NeedsConsent(Invocation& run, const RemoteMachine& machine, const pb::Node& dead) {
   NameDataLeft(run, "Warning: if the node is replaced, the cluster loses this data:",
                DataOnNode(run, dead, false));
@@ -93,8 +94,9 @@ Status NeedsConsent(Invocation& run, const RemoteMachine& machine, const pb::Nod
       "good, add --replace. To keep it, choose another name with --name");
 }
 
-// A matching address alone does not prove that the machine was that node. The address of a node
-// that is only switched off may be reassigned, and nodes behind one NAT share an address.
+// Fails if the user must confirm that the machine replaces `holders`, the dead nodes with its
+// address. A matching address alone does not prove that the machine was that node: the address of a
+// node that is only switched off may be reassigned, and nodes behind one NAT share an address.
 Status CheckAddressSuffices(Invocation& run, const RemoteMachine& machine,
                             const std::vector<pb::Node>& holders) {
   if (holders.empty() || run.flags.Bool("replace")) return {};

@@ -32,7 +32,7 @@ class PluginBuilds {
   Result<std::vector<const PluginBuild*>> ReadFiles(const std::vector<std::string>& paths);
   // Returns null if the file is not a plugin.
   Result<const PluginBuild*> Fetch(const RemoteMachine& machine, const RemoteFile& file);
-  // The `folder` of the builds that the release accepts.
+  // Returns the PluginBuild::folder that a build must have to fit this release.
   Result<std::string> FolderOfRelease(const ReleaseFiles& files);
 
  private:

@@ -19,6 +19,7 @@
 namespace swarm::ctl {
 namespace {
 
+// Returns the arguments that are ssh addresses or, if `addresses` is false, all other arguments.
 std::vector<std::string> ArgumentsThatAre(const Invocation& run, bool addresses) {
   std::vector<std::string> words = run.arguments;
   std::erase_if(words, [addresses](const std::string& word) {
@@ -173,8 +174,9 @@ Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
   FileChanges changes;
   for (const auto& [name, plugin] : wanted.plugins) {
     if (!plugin.IsUsersAndNeeded() || !present.plugins[name].section.empty()) continue;
-    // Skip two kinds of plugins. plugins.d cannot replace a part of the node, and settings that the
-    // operator wrote for the managers may have passwords that workers must not get.
+    // Skip a plugin that replaces a part of the node, such as consensus, because a file in
+    // plugins.d can only add plugins. For a worker, also skip a plugin with settings in the
+    // leader's swarmd.yaml, because they may contain passwords.
     const bool is_added =
         plugin.section.empty() || plugin.section == "components" || plugin.section == "control";
     if (!is_added ||

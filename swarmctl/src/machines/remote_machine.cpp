@@ -18,8 +18,8 @@ namespace {
 constexpr const char* kRemoteScript =
 #include "remote_script.inc"
     ;
-// These marks distinguish a failed command from a failed connection. Login scripts may print text
-// before the first mark.
+// The remote command's output is printed between these marks, so a missing mark means a failed
+// connection rather than a failed command. Login scripts may print text before the first mark.
 constexpr std::string_view kBeginMark = "swarmctl-begins\n";
 constexpr std::string_view kEndMark = "swarmctl-ends-with-";
 

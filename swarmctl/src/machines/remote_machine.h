@@ -14,7 +14,7 @@
 
 namespace swarm::ctl {
 
-// This folder is in the user's home, where nobody else can replace the files.
+// The folder for uploaded files. It is in the ssh user's home, where nobody else can replace them.
 inline constexpr const char* kUploadFolder = ".swarmd-upload";
 
 struct MachineFacts {
@@ -23,8 +23,8 @@ struct MachineFacts {
   std::string architecture;  // amd64 or arm64
   Kind kind = Kind::kEmpty;
   std::string release;  // as in ReleaseFiles
-  bool runs_release = false;
-  bool stop_ends_tasks = false;
+  bool runs_release = false;  // the running swarmd is the installed release
+  bool stop_ends_tasks = false;  // the configuration says `on_stop: leave`
   bool has_options = false;  // whether swarmd has flags, which may override its configuration
   bool in_docker_swarm = false;
   std::string node_id;  // node_id and cluster_id are empty outside a cluster
@@ -58,8 +58,9 @@ class RemoteMachine {
   Status Upload(const ReleaseFiles& files);
   // Uploads files from memory. `contents` is keyed by file name.
   Status Upload(const std::map<std::string, std::string>& contents);
-  // Checks the machine, installs the uploaded files, and starts or restarts swarmd. A manager is
-  // unlocked even if the connection is lost, because the key may exist nowhere else.
+  // Checks the machine, installs the uploaded files, and starts or restarts swarmd. The machine
+  // itself unlocks a manager with `unlock_key`, even if the ssh connection is lost, because the key
+  // may exist nowhere else.
   Status Install(const ReleaseFiles& files, const std::string& unlock_key = "");
   // Checks the machine, and starts the swarmd that is already installed.
   Status Start();
@@ -72,6 +73,7 @@ class RemoteMachine {
   // Tries a TCP connection from the machine to "HOST:PORT".
   PortProbe Probe(const std::string& address) const;
 
+  // Say prints a line of progress, and Error builds an error. Both prefix the machine's name.
   void Say(const std::string& text) const;
   Status Error(const std::string& text) const;
 

@@ -198,7 +198,8 @@ Status RollingChange::Plan(const std::vector<std::string>& addresses, const Plan
                 "\n";
     run_.Flush();
     if (due_.contains(node.id())) SWARM_RETURN_IF_ERROR(CheckMajorityWithout(node, expected));
-    // This manager will be back before the next manager restarts.
+    // For the next quorum checks, count this manager as reachable: it will be back before the next
+    // manager restarts.
     if (node.has_manager_status() && machines_.contains(node.id()) && !skipped.contains(node.id()))
       node.mutable_manager_status()->set_reachability(pb::RaftMemberStatus::REACHABLE);
   }
@@ -213,8 +214,8 @@ Status RollingChange::Plan(const std::vector<std::string>& addresses, const Plan
   return {};
 }
 
-// The backup avoids the current folder by default, where the cluster's secrets could end up in a
-// repository.
+// By default the backup is not written to the current folder, because the cluster's secrets could
+// end up in a Git repository there.
 Status RollingChange::TakeBackup() {
   std::filesystem::path file = run_.flags.String("backup");
   if (file.empty()) {
@@ -256,7 +257,7 @@ Status RollingChange::AwaitReturn(const std::string& id) {
     SWARM_RETURN_IF_ERROR(ReadNodes());
     SWARM_ASSIGN_OR_RETURN(const pb::Node node, NodeWithId(id));
     const bool votes = node.manager_status().reachability() == pb::RaftMemberStatus::REACHABLE;
-    // A manager without an agent never becomes READY, so its vote is enough.
+    // A manager without an agent never becomes READY, so it is enough that it is reachable.
     const bool ready =
         node.status().state() == pb::NodeStatus::READY || (votes && !node.has_description());
     if (ready && votes == node.has_manager_status()) return {};
@@ -277,7 +278,8 @@ Status RollingChange::CheckChangedNodes() {
   };
   const Status status = check();
   if (status.ok()) return {};
-  // A node keeps reporting a fault for a minute after it ends, even a crash of the former build.
+  // Wait and check again: a node keeps reporting a fault for a minute after the fault has ended, so
+  // the report may be about the former build.
   run_.Warn(status.message() + ". Waiting 70 s for the fault to end");
   run_.Flush();
   return Retry(

@@ -16,7 +16,8 @@ namespace swarm::ctl {
 
 struct NodeStep {
   std::string text;  // the node's line of the plan
-  // Both are null if the node needs no change. `send` must leave the running swarmd alone.
+  // `send` uploads the files, and must not affect the running swarmd. `restart` applies them. Both
+  // are null if the node needs no change.
   std::function<Status()> send = nullptr;
   std::function<Status(const std::string& unlock_key)> restart = nullptr;
   // Checks a node that has the change, even if an earlier run made the change. May be null.
@@ -34,7 +35,8 @@ class RollingChange {
   // `word` is "upgrade" or "change", for messages.
   RollingChange(Invocation& run, std::string word) : run_(run), word_(std::move(word)) {}
 
-  // Logs in to each node, and prints the plan. `addresses` are those that the user has given.
+  // Logs in to each node, and prints the plan. `addresses` are the ssh addresses from the command
+  // line.
   Status Plan(const std::vector<std::string>& addresses, const Planner& planner);
   // Returns whether every node already has the change. Call it before Apply.
   bool AllAreCurrent() const { return due_.empty() && !current_.empty(); }
@@ -71,8 +73,8 @@ class RollingChange {
   // The next four maps are keyed by node ID.
   MachineAddresses addresses_;
   std::map<std::string, RemoteMachine> machines_;
-  std::map<std::string, NodeStep> due_;
-  std::map<std::string, NodeStep> current_;
+  std::map<std::string, NodeStep> due_;  // nodes that still need the change
+  std::map<std::string, NodeStep> current_;  // nodes that have the change
   bool has_watched_a_node_ = false;
 };
 

@@ -7,6 +7,8 @@
 namespace swarm::ctl {
 namespace {
 
+// Drops removed nodes from the context's machines, and makes its list of managers match the nodes'
+// current roles.
 void FollowRoles(const pb::ListNodesResponse& found, SavedContext& context) {
   std::vector<std::string> managers = context.managers;
   for (const auto& [id, address] : context.machines) std::erase(managers, address);

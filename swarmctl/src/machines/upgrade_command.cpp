@@ -53,7 +53,8 @@ class ClusterUpgrade {
                            ? "starts " + files.release
                            : "from " + facts.release + " to " + files.release;
     SWARM_ASSIGN_OR_RETURN(const FileChanges changes, PlanPlugins(node, machine, files, &text));
-    // The running release ignores builds for another release, so a restart at any time is safe.
+    // Sending the builds early is safe even if swarmd restarts before the upgrade, because the
+    // running release ignores builds for another release.
     const auto send = [&machine, files, changes]() -> Status {
       if (!changes.empty()) SWARM_RETURN_IF_ERROR(PutFiles(machine, changes));
       return machine.Upload(files);

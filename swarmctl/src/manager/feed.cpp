@@ -115,15 +115,15 @@ Result<Feed::News> Feed::Take() {
 }
 
 Status Feed::Begin(News* out) {
-  // Replay the past only once, not after a reconnect.
+  // Replay past changes only on the first stream, not after a reconnect.
   const bool past = options_.past && !has_begun_;
   Metadata metadata;
   if (past) metadata.emplace("swarm-resume", "oldest");
   SWARM_ASSIGN_OR_RETURN(
       Answers answers,
       client_.Open("Watch/Watch", Payload::Of(RequestFor(options_)), std::move(metadata)));
-  // The first message is empty unless the past was requested. In that case an empty message marks
-  // the end of the past.
+  // Normally the stream begins with an empty message. If past changes were requested, they come
+  // first, and the empty message marks their end.
   Result<std::optional<Payload>> first = std::optional<Payload>();
   if (answers.Wait(kFirstMessageTimeout)) first = answers.Next();
   // Unavailable does not mean unsupported: another manager may answer soon.
@@ -148,7 +148,7 @@ Status Feed::Begin(News* out) {
 }
 
 Status Feed::Listen(News* out) {
-  // Block until the past has been read completely, but do not wait for new changes.
+  // Block until all past changes have been read, but do not wait for new changes.
   while (in_past_ || changes_->Wait(Duration(0))) {
     const auto next = changes_->Next();
     if (!next.ok() || !*next) {

@@ -20,8 +20,9 @@
 namespace swarm::ctl {
 namespace {
 
-// ssh keeps the first value of each option, so the last three lines are only defaults. `ssh -G`
-// alone prints the same for `ControlMaster no` as for no setting.
+// An ssh configuration that includes the user's, and then sets defaults: ssh keeps the first value
+// of each option. It reveals which options the user has set. Plain `ssh -G` cannot, because it
+// prints the same for `ControlMaster no` as for no setting.
 constexpr std::string_view kWithSharingDefaults =
     "Include ~/.ssh/config\nInclude /etc/ssh/ssh_config\n"
     "ControlMaster auto\nControlPath unset\nControlPersist 60\n";
@@ -52,7 +53,8 @@ std::string SshSetting(const std::string& configuration, const std::string& name
   return configuration.substr(begin, configuration.find('\n', begin) - begin);
 }
 
-// Anyone who can enter the folder can use the logins. Returns "" if another user might be able to.
+// Returns a folder for the sockets that only this user can enter, or "" if there is none. Anyone
+// who can reach the sockets can use the ssh logins.
 std::string PrivateSocketFolder() {
   // Accept only a short, plain path: a socket's path has at most 107 bytes, and ssh splits its
   // options at spaces and colons.

@@ -27,8 +27,8 @@ namespace {
 constexpr std::string_view kLoginMark = "swarmctl-is-logged-in";
 constexpr std::size_t kMaxSshLine = 4096;
 
-// Validates a word for ssh, which takes a leading hyphen for an option, and may pass names to a
-// shell in a ProxyCommand.
+// Returns whether `word` is safe to pass to ssh. ssh reads a leading hyphen as an option, and may
+// pass names to a shell in a ProxyCommand.
 bool IsPlainSshWord(std::string_view word, std::string_view punctuation) {
   return !word.empty() && word[0] != '-' && std::ranges::all_of(word, [punctuation](char c) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
@@ -105,7 +105,8 @@ Result<std::unique_ptr<SshTunnel>> SshTunnel::Open(const SshAddress& address,
 Status SshTunnel::OpenShared(const SshAddress& address, const SshOptions& options,
                              const Environment& environment) {
   std::vector<std::string> more = sharing_.Options();
-  // The forwardings of the user's configuration would hold their ports after this command.
+  // Drop the port forwardings of the user's configuration. The shared connection would keep their
+  // ports open after this command has exited.
   more.emplace_back("-oClearAllForwardings=yes");
   SWARM_RETURN_IF_ERROR(Start(address, options, std::move(more)));
   SWARM_RETURN_IF_ERROR(AwaitLogin(options, environment));

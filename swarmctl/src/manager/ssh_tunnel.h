@@ -66,7 +66,7 @@ class SshTunnel {
 
   SshSharing sharing_;
   std::string own_forwarding_;  // empty if later commands use the socket too
-  pid_t child_ = -1;            // -1 if an earlier command has logged in
+  pid_t child_ = -1;            // ssh, or -1 if an earlier command's login is reused
   base::Fd input_;              // closing this ends ssh, even if swarmctl is killed
   base::Fd output_;
   base::Fd socket_;

@@ -30,7 +30,7 @@ const std::vector<std::string>& TitlesOf(std::size_t view) {
   return kTitles[view];
 }
 
-// The columns that are sacrificed first on a narrow terminal.
+// The columns that give up their space first on a narrow terminal.
 const std::vector<std::string> kExpendable = {"Address", "Image"};
 
 // Pads a number with zeros, so that the texts sort like the numbers.
@@ -228,7 +228,7 @@ std::vector<pb::Task*> Board::SortedTasks() {
 
 std::vector<Board::Row> Board::NodeRows() {
   Counts all = counts();
-  // A grant that is limited to stacks gets no counts of nodes.
+  // A grant that is limited to stacks gets no task counts per node.
   const bool known = !all.nodes.empty() || all.running == 0;
   const bool disks = KnowsDisks();
   const bool problems = CountImpairedNodes() > 0;
@@ -288,7 +288,8 @@ std::vector<Board::Row> Board::TaskRows(WallTime now) {
     const auto node = nodes_.find(task->node_id());
     const std::string node_name =
         node == nodes_.end() ? task->node_id() : plugin_list::NameOf(node->second);
-    // The slots of a job begin at 0.
+    // Slot 0 normally means a task of a global service, but the slots of a replicated job begin at
+    // 0.
     const auto service = services_.find(task->service_id());
     const bool numbered = task->slot() != 0 || (service != services_.end() &&
                                                 service->second.spec().has_replicated_job());

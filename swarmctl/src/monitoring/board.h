@@ -22,8 +22,8 @@ namespace swarm::ctl {
 class Board {
  public:
   void Apply(const Feed::News& news);
-  // For a large cluster: uses the leader's counts, and its sample of tasks instead of all tasks.
-  // They apply until Apply gets news with `anew` set.
+  // Makes the board show the leader's counts and a sample of tasks instead of all tasks, for a
+  // large cluster. The summary applies until Apply gets news with `anew` set.
   void SetSummary(const ::swarmd::v1::GetTaskSummaryResponse& summary);
   const std::map<std::string, pb::Service>& services() const { return services_; }
   const std::map<std::string, pb::Task>& tasks() const { return tasks_; }
@@ -46,7 +46,7 @@ class Board {
     Cell(std::string shown) : text(std::move(shown)), order(text) {}  // implicit on purpose
     Cell(std::string shown, std::string place) : text(std::move(shown)), order(std::move(place)) {}
     std::string text;
-    std::string order;
+    std::string order;  // the sort key
   };
   using Row = std::vector<Cell>;
 

@@ -129,7 +129,7 @@ std::string ShortLineOf(changes::Change change, WallTime at) {
   std::map<std::string, std::string> shown;
   for (const auto& [key, value] : attributes) {
     std::string& text = shown[key.substr(0, key.find('.'))];
-    // The keys are in order, so "x.new" has come before "x.old".
+    // The keys are sorted, so "x.new" comes first. Prepend the value of "x.old" to get "old->new".
     text.insert(0, key.ends_with(".old") ? value + "->" : value);
   }
   google::protobuf::Timestamp time;
@@ -191,6 +191,7 @@ class Patience {
     }
     return now - *silent_since_ > kMostSilence ? error : Status::Ok();
   }
+  // Call after each successful poll. `anew` is Feed::News::anew.
   void Reset(bool anew) {
     if (heard_ && anew) run_.err += "Warning: some events before this one may be missing\n";
     heard_ = true;

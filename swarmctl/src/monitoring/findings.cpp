@@ -21,7 +21,7 @@ using swarmd::v1::ListManagersResponse;
 using Manager = ListManagersResponse::Manager;
 using Answer = std::shared_ptr<Mailbox<Result<Payload>>>;
 
-// The leader gives a plugin's check two seconds, and an election takes about as long.
+// Longer than the two seconds that the leader allows a plugin's check, and than a usual election.
 constexpr Duration kFindingsPatience = std::chrono::seconds(3);
 constexpr Duration kManagersPatience = std::chrono::seconds(2);
 

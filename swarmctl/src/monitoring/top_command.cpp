@@ -25,12 +25,13 @@ constexpr Duration kPollInterval = 2s;
 // Polling a large cluster is expensive for the manager, so pause this many times as long as a poll
 // took.
 constexpr int kRestPerLook = 4;
-// Figures are unknown if the leader has not renewed them within this time.
+// Usage figures are shown as unknown if the leader has not answered within this time.
 constexpr Duration kUsagePatience = 10s;
 // The interval is long because the leader has to read the services' tasks for each request.
 constexpr Duration kNoticesInterval = 10s;
 
-// With more tasks, the board gets the leader's counts and a sample.
+// Above this number of tasks, the board shows the leader's counts and a sample instead of all
+// tasks.
 constexpr std::size_t kMostFollowedTasks = 5000;
 constexpr std::uint32_t kSampleSize = 2000;
 
@@ -215,7 +216,7 @@ void PollNotices(RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse>& call, Bo
     for (const auto& [id, service] : board.services()) {
       if (MountsLocalVolume(service.spec().task())) request.add_service_ids(id);
     }
-    // A request without services would ask for all.
+    // Skip the call, because a request without service IDs would ask for all services.
     if (request.service_ids().empty()) return std::nullopt;
     return Payload::Of(std::move(request));
   });

@@ -127,8 +127,8 @@ Status Inspect(Invocation& run) {
   return Status::Ok();
 }
 
-// Only the set of nodes that may host an engine can be changed. A host that is removed from the set
-// hands the engine over.
+// Changes the set of nodes that may host an engine. If the current host is not in the new set, its
+// labels are cleared, so that another node takes over the engine.
 Status Update(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("engine address missing");
   if (!run.flags.Given("host")) return run.Misused("nothing to change: name hosts with --host");

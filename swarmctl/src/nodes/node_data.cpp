@@ -73,7 +73,8 @@ bool IsOnlyOfUseOnItsNode(const LocalVolume& copy) {
          });
 }
 
-// `written` has the paths that services mount writable.
+// Returns whether removing the node would lose data in this copy. `written` has the paths that
+// services mount writable.
 bool HasDataToLose(const LocalVolume& copy, const std::set<std::string>& written, bool is_up) {
   const NodeVolume& volume = copy.volume();
   if (copy.state() == LocalVolume::SET_ASIDE || IsOnlyOfUseOnItsNode(copy) ||
@@ -111,7 +112,7 @@ Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std:
   // A warning means that the list may be incomplete, so refuse.
   if (!found.warnings().empty()) return Status(Code::kFailedPrecondition, found.warnings(0));
   const std::vector<LocalVolume> copies = ExistingCopies(found);
-  // Look for immovable data before any task is stopped.
+  // Fail on immovable data now, before a move stops any task.
   for (const LocalVolume& copy : copies) {
     // A preexisting folder may exist on other nodes too.
     if (!HoldsDataOfSlot(copy) || copy.volume().preexisting()) continue;
@@ -227,7 +228,8 @@ void WarnOfDrainedData(Invocation& run, const pb::Node& node) {
   std::erase_if(copies, IsSlotVolumeWithoutData);
   NameDataLeft(run, "Warning: this data stays on the drained node:", copies);
   const bool needed = std::ranges::any_of(copies, HoldsDataOfSlot);
-  // Also advise on left-behind data: the scheduler may have placed the tasks elsewhere already.
+  // Give the advice for left-behind data too, because the scheduler may already have placed the
+  // tasks on other nodes.
   if (!needed && std::ranges::none_of(copies, WasLeftBehind)) return;
   if (!needed || !ClusterKeepsData(run.client)) {
     run.err +=

@@ -19,15 +19,15 @@ struct DataToRetire {
   std::vector<LocalVolume> movable;
   // These copies cannot be moved, and no other machine has their files.
   std::vector<LocalVolume> only_copies;
-  // These copies are on a node that is down and cannot be moved either, but they have a backup.
+  // These copies cannot be moved because their node is down, but they have a backup.
   std::vector<LocalVolume> backed_up;
-  // Why the lists may be incomplete.
+  // Reasons why the lists may be incomplete.
   std::vector<std::string> doubts;
 };
 Result<DataToRetire> FindDataToRetire(Client& client, const pb::Node& node);
 
-// Both functions only warn if they get no answer. DataOnThisNode asks the node behind the socket,
-// which may be a worker.
+// Both functions list a node's volumes, and only warn if they get no answer. DataOnThisNode asks
+// the node that swarmctl is connected to, which may be a worker.
 std::vector<LocalVolume> DataOnNode(Invocation& run, const pb::Node& node, bool refresh);
 std::vector<LocalVolume> DataOnThisNode(Invocation& run);
 

@@ -100,7 +100,8 @@ class Retirement {
     if (cluster.root_ca().join_tokens().worker().empty())
       return {Code::kPermissionDenied, "only the admin role may retire a node"};
     cluster_id_ = cluster.id();
-    // The login comes first, because it waits for an uninstallation that is under way.
+    // Log in over ssh first. That waits for any uninstallation by an earlier run, which changes the
+    // node's state.
     const Status login = FindMachine();
     SWARM_RETURN_IF_ERROR(AwaitKnownState());
     if (is_up() && run_.flags.Bool("if-down"))
@@ -124,8 +125,8 @@ class Retirement {
     });
   }
 
-  // The leader also refuses a demotion that breaks the quorum, but by then the node would be
-  // drained.
+  // Checks that the other managers keep their quorum. The leader would refuse such a demotion too,
+  // but only after this command has drained the node.
   Status CheckManagers() {
     if (!node_.has_manager_status()) return {};
     SWARM_ASSIGN_OR_RETURN(const auto all, run_.client.Call<pb::ListNodesResponse>(
@@ -160,7 +161,7 @@ class Retirement {
     if (Split(socket, ',').size() > 1) return false;
     const auto there = run_.client.CallService<swarmd::v1::MembershipResponse>(
         "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
-    // Only a control socket answers that call.
+    // Only a control socket answers GetMembership. For a TCP connection, compare the addresses.
     return there.ok() ? there->node_id() == node_.id()
                       : socket == "tcp://" + node_.manager_status().addr();
   }
@@ -227,7 +228,7 @@ class Retirement {
   }
 
   Status CheckLogin(const Status& login) {
-    // An earlier run has uninstalled swarmd.
+    // NotFound for a node that is down means that an earlier run has already uninstalled swarmd.
     if (login.ok() || (!is_up() && login.code() == Code::kNotFound)) return {};
     if (is_up() || run_.arguments.size() > 1) {
       return RetirementRefused(

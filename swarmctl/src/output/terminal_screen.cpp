@@ -60,7 +60,7 @@ class Terminal final : public FullScreen {
     return {found.ws_row, found.ws_col};
   }
 
-  // Only lines that have changed are sent: the terminal may be far away.
+  // Sends only the lines that have changed, because the connection to the terminal may be slow.
   void Draw(const std::vector<std::string>& lines) override {
     std::string out;
     for (std::size_t i = 0; i < lines.size(); ++i) {

@@ -124,7 +124,8 @@ void PrintPluginsAsJson(Invocation& run, const pb::ListNodesResponse& found) {
   run.out += all.dump(2, ' ', true, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
-// A node also lists a plugin that is stopped or left out, so its faults are reported separately.
+// Warns of a node's failing plugins. Its plugin list does not reveal them, because that list also
+// includes plugins that are stopped or left out.
 void WarnOfFaults(Invocation& run, const pb::Node& node) {
   if (node.status().state() != pb::NodeStatus::READY) return;  // its labels are out of date
   const std::string prefix =

@@ -1,5 +1,5 @@
-// Warns of plugins that are missing after a recovery. Backups have plugins' records, not their
-// files.
+// Warns of plugins that are missing after a recovery. A backup contains the plugins' records, but
+// not the plugins' files.
 #pragma once
 
 #include "cli/command.h"

@@ -1,4 +1,5 @@
-// swarmctl plugin: the plugins of one node that run as separate programs.
+// swarmctl plugin ls: the plugins of this node that run as separate programs, and the plugins of
+// all nodes.
 #include <string>
 #include <vector>
 

@@ -11,7 +11,8 @@
 namespace swarm::ctl {
 namespace {
 
-// Grants, volumes and the like have their own commands, which check what a removal would break.
+// Returns whether swarmd itself owns this kind of record. Such records, for example grants and
+// volumes, have their own commands, which check what a removal would break.
 bool IsKindOfProduct(const std::string& kind) {
   return kind.starts_with("swarmd.") || kind.starts_with("swarm.") || kind.starts_with("swarm-") ||
          kind == "image" || kind == "engine";

@@ -62,8 +62,8 @@ class Copy {
     }
     if (destination == "-") return DownloadArchive(from.path);
     if (from.kind == PathKind::kOther) return NoFile(source);
-    // An earlier copy may have created the link, which would let a task choose the file to be
-    // written.
+    // Refuse a link as the destination. An earlier copy from a task may have created it, so the
+    // task could choose which local file is overwritten.
     if (std::error_code ignored; std::filesystem::is_symlink(destination, ignored)) {
       return {Code::kFailedPrecondition,
               "cannot copy to " + destination +

@@ -10,7 +10,8 @@
 namespace swarm::ctl {
 namespace {
 
-// For the signal handlers. The descriptor stays open, since a handler may run on any thread.
+// State for the signal handlers. `resize_event` is never closed, because a handler may be running
+// on any thread.
 termios saved_terminal;
 int resize_event = -1;
 

@@ -24,7 +24,7 @@ class LocalTerminal {
   // Passes every key on, even Ctrl-C. The terminal is restored when this object is destroyed, or
   // when a signal ends the program.
   void MakeRaw();
-  // Returns a descriptor that is readable from a change of size until the next TakeSize.
+  // Returns a descriptor that becomes readable when the terminal is resized. TakeSize resets it.
   int resized() const;
   StreamRequest::TerminalSize TakeSize();
 

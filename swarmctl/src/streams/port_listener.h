@@ -15,7 +15,7 @@ struct PortListener {
   std::uint16_t task_port = 0;
 };
 
-// `mapping`: "80", "8080:80" or "0:80".
+// Opens the local port. `mapping` is "PORT" or "LOCAL_PORT:PORT"; local port 0 means any free port.
 Result<PortListener> ListenFor(const std::string& host, const std::string& mapping);
 
 }  // namespace swarm::ctl

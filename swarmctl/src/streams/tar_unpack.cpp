@@ -64,7 +64,8 @@ class Unpacker {
     return plan_.folder + "/" + base::Join(names, "/");
   }
 
-  // Returns the path components from the plan's folder to an entry. None means that folder itself.
+  // Returns the path components from the plan's folder to an entry. An empty list means that folder
+  // itself.
   Result<Names> Locate(const char* path) {
     const std::string text = path ? path : "";
     Names names = base::SplitNonEmpty(text, "/");
@@ -110,7 +111,7 @@ class Unpacker {
     return status;
   }
 
-  // The owner keeps all rights, or the folder could not be filled.
+  // Always gives the owner full permissions, because the folder's files are yet to be written.
   Status MakeFolder(int parent, const Names& names, mode_t mode) const {
     const char* name = names.back().c_str();
     if (mkdirat(parent, name, S_IRWXU) == 0) {

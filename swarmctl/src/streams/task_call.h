@@ -19,15 +19,17 @@ using StreamResponse = ::swarmd::v1::TaskStreamResponse;
 
 inline constexpr std::size_t kStreamChunkBytes = std::size_t{64} * 1024;
 
-// The task that `text` names, or the running task of that service with the lowest slot.
+// Returns the task that `text` names. For the name of a service, returns its running task with the
+// lowest slot.
 Result<pb::Task> FindTaskToEnter(Invocation& run, const std::string& text);
 
-// "<what>: <the text of errno>"
+// Returns the error "<what>: <the text of errno>".
 Status SystemError(const std::string& what);
 
 class TaskCall {
  public:
-  // `method`: "Exec" and so on. It does not wait for an answer.
+  // Opens the call and sends `first`, without waiting for an answer. `method` is "Exec", for
+  // example.
   static Result<std::unique_ptr<TaskCall>> Open(Client& client, const std::string& method,
                                                 StreamRequest first);
   TaskCall(std::shared_ptr<ClientStream> stream, base::Fd cancelled);

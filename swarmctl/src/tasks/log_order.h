@@ -1,4 +1,4 @@
-// Sorts the log messages of several tasks by time. They arrive one task after the other.
+// Sorts the log messages of several tasks by time. Unsorted, they arrive grouped by task.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 namespace swarm::ctl {
 
 struct TaskOfReplica {
-  std::string replica;  // the same for all tasks that have followed each other in one place
+  std::string replica;  // identifies the slot, or the node for a global service
   bool is_old = false;  // the task has ended, and was replaced or removed
 };
 
@@ -38,7 +38,7 @@ class LogOrder {
   using Time = std::pair<std::int64_t, std::int32_t>;
   struct Source {
     Time latest;
-    bool in_line = false;
+    bool in_line = false;  // the last message did not end its line
   };
   std::map<std::string, Source> sources_;  // by task and stream
   std::vector<std::pair<Time, pb::LogMessage>> held_;

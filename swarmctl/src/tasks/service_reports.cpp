@@ -22,7 +22,8 @@ using task_counts::State;
 ServiceReport ReportOfRow(const ServiceTaskCounts& row) {
   const ::swarmd::v1::ServiceVerdict& verdict = row.verdict();
   ServiceReport out;
-  // A later release may report a state that is unknown here, so fall back on the reason.
+  // A later release may report a state that is unknown here. Count it as degraded if it has a
+  // reason, and otherwise as running.
   out.state = task_counts::StateNamed(verdict.state())
                   .value_or(verdict.reason().empty() ? State::kRunning : State::kDegraded);
   out.reason = verdict.reason();

@@ -23,8 +23,8 @@ class TaskNames {
   TaskNames(Client& client, const pb::LogSelector& selector, bool follow);
   // Names the tasks that were created since the last call.
   void CatchUp();
-  // Needs no names, so it also works with --no-resolve. The replicas of a service that no longer
-  // exist count as one replica together.
+  // Returns the replica of a log message's task. It needs no names, so it also works with
+  // --no-resolve. All replicas of a removed service count as one replica.
   TaskOfReplica ReplicaOf(const pb::LogContext& context) const;
 
  private:

@@ -53,8 +53,8 @@ Result<GetLinkResponse> AskForLink(Invocation& run, std::string* manager) {
   return link;
 }
 
-// By default there is no tunnel without a terminal: a script that reads the link waits for the
-// command to exit.
+// By default, a tunnel is opened only on a terminal. It keeps the command running, which would
+// block a script that reads the link.
 bool WantsTunnel(const Invocation& run) {
   if (run.flags.Given("tunnel")) return run.flags.Bool("tunnel");
   const Environment& around = run.environment;

@@ -136,7 +136,7 @@ TEST(EnvFileTest, ReadsEveryForm) {
   for (const auto& [text, expected] : cases) EXPECT_EQ(Parsed(text), expected) << text;
 }
 
-// docs/reference/compose.md lists these.
+// docs/reference/compose.md lists these differences.
 TEST(EnvFileTest, DiffersFromComposeWhereThatChangesOrRefusesAValue) {
   const Files cases = {
       {"X= # fill in", {{"X", ""}}},

@@ -330,7 +330,7 @@ TEST(DefaultTargetTest, IsTheLastOtherReleaseThatConverged) {
   EXPECT_EQ(target({{"a", scaled("1")}, {"b", scaled("1")}, {"b", scaled("3")}}), 1);
   EXPECT_EQ(target({{"b", scaled("1")}, {"b", scaled("2")}, {"b", scaled("3")}}), 2);
   const std::string stopped = scaled("0") + " origin: UPDATE";
-  EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("1")}}), 1) << "no outage";
+  EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("1")}}), 1) << "a rollback must not stop the service";
   EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("0")}}), 2);
   EXPECT_EQ(target({{"a", scaled("1")}, {"b", stopped}, {"c", scaled("1")}}), 2);
 }

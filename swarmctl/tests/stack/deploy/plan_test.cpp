@@ -177,7 +177,8 @@ TEST_F(PlanTest, AServiceAndItsPreStartStepsGetNewTasksTogether) {
   EXPECT_EQ(renewed(file("scale: 3, ")), 0);
   EXPECT_EQ(renewed(file("user: u, ")), 3);
   EXPECT_EQ(renewed(file("", "c")), 3);
-  // The deployment ends after the steps.
+  // Simulate a deployment that was interrupted after the pre-start steps, before the service's
+  // update.
   const pb::Service before = state_.services.services(2);
   Store(file("", "c"));
   EXPECT_EQ(renewed(file("", "c")), 0);
