@@ -30,11 +30,11 @@ class BackupKeyTest : public CommandTest {
   std::filesystem::path key_file_;
 };
 
-TEST_F(BackupKeyTest, ANewKeyIsRemovedIfTheRepositoryHasAnother) {
+TEST_F(BackupKeyTest, ANewKeyIsRemovedIfTheRepositoryHasAnotherKey) {
   EXPECT_FALSE(KeepsKeyAfter({Code::kFailedPrecondition, "in any words", Cause::kWrongKey}));
 }
 
-TEST_F(BackupKeyTest, NoTextRemovesAKey) {
+TEST_F(BackupKeyTest, AnErrorsTextAloneNeverRemovesTheKey) {
   const std::string text = "the key does not open the repository";
   const Code code = Code::kFailedPrecondition;
   EXPECT_TRUE(KeepsKeyAfter({code, text, foreign::CauseOfText(code, text)}));

@@ -14,7 +14,7 @@ using testing::Not;
 class DefaultsSwitchTest : public CommandTest {
  protected:
   DefaultsSwitchTest() {
-    FoundWith(2);
+    SetClusterDefaults(2);
     SetNode("MANAGER", "0.3.0");
     Answer("ListServices", Make<pb::ListServicesResponse>("services { id: 's' }"));
     Answer("UpdateCluster", Make<pb::UpdateClusterResponse>("cluster { id: 'c' }"));
@@ -22,7 +22,7 @@ class DefaultsSwitchTest : public CommandTest {
       notices { service: 'shop_db' kind: EARLIER_DEFAULTS }
       notices { service: 'shop_web' kind: SEPARATE_COPIES text: 'has two copies' })"));
   }
-  void FoundWith(int version) {
+  void SetClusterDefaults(int version) {
     pb::ListClustersResponse clusters;
     defaults::SetFoundingDefaults(version, clusters.add_clusters());
     Answer("ListClusters", clusters);
@@ -58,7 +58,7 @@ TEST_F(DefaultsSwitchTest, AnOldWorkerGetsAWarning) {
   EXPECT_EQ(defaults::DefaultsOf(&sent), 3);
 }
 
-TEST_F(DefaultsSwitchTest, ASwitchThatWouldNotHoldIsRefused) {
+TEST_F(DefaultsSwitchTest, RefusesInvalidVersionsAndUnsuitableManagers) {
   EXPECT_THAT(Switch("4").err, HasSubstr("--defaults must be 3"));
   EXPECT_THAT(Switch("1").err, HasSubstr("cannot go back"));
   Refuse("ListVolumeNotices", {Code::kUnimplemented, "unknown service"});
@@ -69,7 +69,7 @@ TEST_F(DefaultsSwitchTest, ASwitchThatWouldNotHoldIsRefused) {
 }
 
 TEST_F(DefaultsSwitchTest, AScriptCanRepeatTheSwitch) {
-  FoundWith(3);
+  SetClusterDefaults(3);
   EXPECT_EQ(Switch().exit_code, 0);
 }
 
@@ -78,7 +78,7 @@ TEST_F(DefaultsSwitchTest, InfoWarnsOfManagersThatIgnoreTheDefaults) {
   Answer("ListTasks", pb::ListTasksResponse());
   SetNode("MANAGER", "0.2.0");
   EXPECT_EQ(Run({"info"}).err, "");
-  FoundWith(3);
+  SetClusterDefaults(3);
   const Outcome outcome = Run({"info", "--format", "{{.Defaults}}"});
   EXPECT_EQ(outcome.out, "3\n");
   EXPECT_THAT(outcome.err, HasSubstr("Warning: manager n1 runs swarmd 0.2.0"));

@@ -103,7 +103,7 @@ TEST_F(DescribedCommandsTest, ReplacesNothingThatIsBuiltIn) {
   EXPECT_THAT(Run({"pins", "ls"}).err, HasSubstr("has the flag --credentials already"));
 }
 
-TEST_F(DescribedCommandsTest, ACompiledGroupHasItsDescribedCommandsWithoutACluster) {
+TEST_F(DescribedCommandsTest, BuiltInDescribedCommandsNeedNoCluster) {
   EXPECT_THAT(Run({"admission", "--help"}).out, testing::ContainsRegex("add .*ls .*remove "));
   EXPECT_THAT(Run({"__complete", "gateway", "di"}).out, HasSubstr("disable"));
   EXPECT_THAT(Run({"gateway", "disable", "x"}).err, HasSubstr("disable command takes no arg"));

@@ -18,10 +18,10 @@ using testing::Not;
 class EventsTest : public CommandTest {
  protected:
   // Lets the command run until it has polled this many times.
-  void EndAfter(int looks) {
-    paused_ = [this, looks, count = 0]() mutable {
-      if (between_) between_();
-      return ++count < looks;
+  void EndAfter(int polls) {
+    paused_ = [this, polls, count = 0]() mutable {
+      if (between_polls_) between_polls_();
+      return ++count < polls;
     };
   }
   static pb::WatchMessage Scaled() {
@@ -32,7 +32,7 @@ class EventsTest : public CommandTest {
   }
 
   std::shared_ptr<LiveStream> watch_ = std::make_shared<LiveStream>();
-  std::function<void()> between_;
+  std::function<void()> between_polls_;
 };
 
 TEST_F(EventsTest, ShowsWhatTheManagerReports) {
@@ -47,7 +47,7 @@ TEST_F(EventsTest, ShowsWhatTheManagerReports) {
   EXPECT_TRUE(manager_->calls.empty()) << "the Watch stream makes other calls unnecessary";
 }
 
-TEST_F(EventsTest, ChoosesAndFormats) {
+TEST_F(EventsTest, FiltersAndFormatsEvents) {
   const auto shown = [this](std::vector<std::string> flags) {
     watch_ = std::make_shared<LiveStream>();
     watch_->Tell(pb::WatchMessage());
@@ -70,7 +70,7 @@ TEST_F(EventsTest, ChoosesAndFormats) {
 
 // The manager's log has no previous versions. For a removed object, it has only the ID, and no
 // time.
-TEST_F(EventsTest, BeginsWithThePast) {
+TEST_F(EventsTest, SinceReplaysPastEvents) {
   watch_->Tell(Make<pb::WatchMessage>(R"(
     events { action: WATCH_ACTION_CREATE object { service { id: "s" spec {
       annotations { name: "web" } replicated { replicas: 1 } }
@@ -87,7 +87,7 @@ TEST_F(EventsTest, BeginsWithThePast) {
             "1970-01-01T02:46:30Z service remove s (name=web)\n");
 }
 
-TEST_F(EventsTest, AsksAgainWhereNothingIsReported) {
+TEST_F(EventsTest, PollsAManagerWithoutWatch) {
   for (const char* method : {"Nodes", "Tasks", "Networks", "Secrets", "Configs"}) {
     const std::string name = std::string("List") + method;
     manager_->answers[name] = [](const Payload&) { return Payload::Of(pb::ListNodesResponse()); };
@@ -101,7 +101,7 @@ TEST_F(EventsTest, AsksAgainWhereNothingIsReported) {
   const std::string service = "id: 's' spec { annotations { name: 'web' } replicated { replicas: ";
   Answer("ListServices", Make<pb::ListServicesResponse>("services { " + service +
                                                         "1 } } meta { version { index: 1 } } }"));
-  between_ = [&, step = 0]() mutable {
+  between_polls_ = [&, step = 0]() mutable {
     if (++step == 1) {
       Answer("ListServices",
              Make<pb::ListServicesResponse>("services { " + service +
@@ -243,7 +243,7 @@ TEST_F(TopTest, AsksForNoMoreThanASampleOfALargeCluster) {
               testing::ElementsAre("t7"));
 }
 
-TEST_F(TopTest, TurnsToASampleWhenTheClusterGrowsAndBackUnderAnEarlierLeader) {
+TEST_F(TopTest, SamplesAGrowingClusterUntilAnOlderLeaderTakesOver) {
   pb::ListTasksResponse many;
   while (many.tasks_size() <= 5000) many.add_tasks()->set_id(std::to_string(many.tasks_size()));
   Answer("ListTasks", many);
@@ -259,7 +259,7 @@ TEST_F(TopTest, TurnsToASampleWhenTheClusterGrowsAndBackUnderAnEarlierLeader) {
   EXPECT_EQ(manager_->calls["GetTaskSummary"], 3);
 }
 
-TEST_F(TopTest, ShowsTheWaysOutForATaskThatWaitsForItsVolume) {
+TEST_F(TopTest, ShowsTheWholeAdviceForATaskThatWaitsForItsVolume) {
   Answer("ListTasks", Make<pb::ListTasksResponse>(R"(tasks { id: "t" service_id: "s" slot: 1
       desired_state: RUNNING status { state: PENDING err: "no suitable node; waiting for volume "
       "data on node beta, which is down: bring it back, import a copy, or forget" } })"));
@@ -277,7 +277,7 @@ TEST_F(TopTest, SaysThatAServiceRunsWithoutItsData) {
   EXPECT_THAT(Run({"top"}).out, HasSubstr("its data is on beta"));
 }
 
-TEST_F(TopTest, PrintsAllOnceElsewhere) {
+TEST_F(TopTest, PrintsAllTablesOnceWithoutATerminal) {
   const std::string out = Run({"top"}).out;
   EXPECT_THAT(out, HasSubstr("Node   Status"));
   EXPECT_THAT(out, HasSubstr("\n\nService  Replicas"));

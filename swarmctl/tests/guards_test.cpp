@@ -211,7 +211,7 @@ TEST_F(GuardsTest, NoViewPrintsAControlCharacterOrFakesALine) {
             kHostileText);
 }
 
-TEST_F(GuardsTest, ProgramsGetExactValuesFromTemplates) {
+TEST_F(GuardsTest, TemplateValuesAreEscapedOnlyInTablesAndOnTerminals) {
   AnswerAll("a\x1b");
   EXPECT_EQ(Run({"network", "ls", "--format", "{{.Name}}"}).out, "a\x1b\n");
   EXPECT_EQ(Run({"network", "ls", "--format", "table {{.Name}}"}).out, "Name\n----\na\\x1b\n");
@@ -370,7 +370,7 @@ TEST_F(SeveralWaitsTest, ServicesSettleAtTheSameTime) {
   EXPECT_EQ(steady_.time_since_epoch(), 2s);
 }
 
-TEST_F(SeveralWaitsTest, ATaskThatWasReplacedUnseenHasNotSettled) {
+TEST_F(SeveralWaitsTest, ATaskReplacedBetweenPollsExtendsTheWait) {
   replaced_at_ = 1s;
   EXPECT_EQ(Scale().exit_code, 0);
   EXPECT_EQ(steady_.time_since_epoch(), 4s);

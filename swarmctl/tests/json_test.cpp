@@ -173,7 +173,7 @@ TEST(JsonTextTest, MapsAreInTheOrderOfTheirKeys) {
 }
 
 // An engine may store a payload of a type that swarmctl does not know.
-TEST(JsonTextTest, WritesTheFieldsOfWhatProtobufCannotTell) {
+TEST(JsonTextTest, WritesTheRawFieldsOfAnUnknownAnyType) {
   pb::Resource resource;
   resource.mutable_payload()->set_type_url("type.example/unknown");
   resource.mutable_payload()->set_value("abc");

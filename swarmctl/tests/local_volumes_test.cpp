@@ -77,7 +77,7 @@ class LocalVolumesTest : public CommandTest {
   std::vector<std::shared_ptr<FakeStream>> transfers_;
 };
 
-TEST_F(LocalVolumesTest, ScriptsGetThemOnlyIfTheyAsk) {
+TEST_F(LocalVolumesTest, ScriptFormatsListLocalVolumesOnlyWithTheLocalFlag) {
   Add("data", R"(hostname: "w2" state: SET_ASIDE node_state: DOWN)");
   Add("data", R"(stack: "shop" services: "db" volume { in_use: true })");
   EXPECT_EQ(Run({"volume", "ls"}).out,
@@ -97,7 +97,7 @@ TEST_F(LocalVolumesTest, ScriptsGetThemOnlyIfTheyAsk) {
   EXPECT_THAT(Run({"volume", "inspect", "data", "--format", "json"}).err, HasSubstr("--node"));
 }
 
-TEST_F(LocalVolumesTest, AClusterVolumeComesFirstAndForceDeletesNoLocalOne) {
+TEST_F(LocalVolumesTest, RemovePrefersAClusterVolumeAndForceDeletesNoLocalVolume) {
   Add("data");
   EXPECT_THAT(Run({"volume", "rm", "-f", "data"}).err, HasSubstr("swarmctl volume forget data`"));
   Answer("ListVolumes", Make<pb::ListVolumesResponse>("volumes { id: 'data1' }"));
@@ -217,7 +217,7 @@ TEST_F(LocalVolumesTest, AnImportIsSentInPiecesUnlessItIsEmpty) {
   EXPECT_THAT(sizes, ElementsAre(0, 255 * 1024, 1024, -1));
 }
 
-TEST_F(LocalVolumesTest, ALostMoveSaysHowToSeeItsResult) {
+TEST_F(LocalVolumesTest, ALostConnectionDuringAMoveSaysHowToSeeTheResult) {
   Transfer("MoveLocalVolume", {"step: STOPPING"}, {Code::kUnavailable, "Socket closed"});
   EXPECT_THAT(Run({"volume", "move", "a", "w2"}).err,
               AllOf(HasSubstr("a: stopping the tasks that use the volume\n"),
@@ -300,7 +300,7 @@ TEST_F(LocalVolumesTest, WithAnOlderLeaderTheReleasedCommandsWork) {
   EXPECT_THAT(Run({"node", "drain", "w1", "--move-volumes"}).err, HasSubstr("was not drained"));
 }
 
-TEST_F(LocalVolumesTest, ProgressKeepsTheWaysOut) {
+TEST_F(LocalVolumesTest, ProgressDoesNotTruncateVolumeAdvice) {
   Progress progress;
   progress.troubles = {"waiting for volume " + std::string(500, 'v') + " until you forget"};
   EXPECT_THAT(Display("db", 40).Show(progress), HasSubstr("forget\n"));

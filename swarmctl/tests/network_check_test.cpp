@@ -67,7 +67,7 @@ node5 cannot reach 10.0.0.99: UDP port 7946 is closed; open it from 10.0.0.5 to 
 )");
 }
 
-TEST_F(NetworkCheckTest, NamesAnEngineThatNobodyHears) {
+TEST_F(NetworkCheckTest, NamesAnEngineThatIsMissingFromGossip) {
   auto nodes = ThreeNodes("10.0.0.1 10.0.0.2");
   Answer("ListNodes", nodes);
   const Outcome outcome = Run({"network", "check"});
@@ -82,7 +82,7 @@ TEST_F(NetworkCheckTest, NamesAnEngineThatNobodyHears) {
             "c has not contacted the other nodes yet; ask again in half a minute\n");
 }
 
-TEST_F(NetworkCheckTest, BlamesTheSmallerCircle) {
+TEST_F(NetworkCheckTest, BlamesTheSmallerGossipPartition) {
   auto nodes = ThreeNodes("10.0.0.1");
   SetLabel(nodes.mutable_nodes(1), "swarm.network.members", "10.0.0.2 10.0.0.3");
   Answer("ListNodes", nodes);
@@ -202,7 +202,7 @@ TEST_F(NetworkCheckTest, ManagersAreKnownByTheirOwnAddress) {
   EXPECT_THAT(out, HasSubstr("w cannot reach m: "));
 }
 
-TEST_F(NetworkCheckTest, SpeaksToPrograms) {
+TEST_F(NetworkCheckTest, SupportsTemplatesAndJson) {
   Nodes(Node("a", "10.0.0.1", "10.0.0.2 udp/4789") + Node("b", "10.0.0.2", ""));
   EXPECT_EQ(Run({"network", "check", "--format", "{{.Node}}>{{.Peer}} {{.Fault}}"}).out,
             "a>b udp/4789\n");

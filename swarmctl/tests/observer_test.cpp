@@ -19,14 +19,14 @@ class ObserverTest : public testing::Test {
   ObserverTest() {
     manager_->watches = {watch_};
     watch_->Tell(pb::WatchMessage());
-    Has("GetService",
+    SetAnswer("GetService",
         Make<pb::GetServiceResponse>(R"(service { id: "s" meta { version { index: 5 } }
       spec_version { index: 5 } spec { task { container { image: "new" } } } })"));
-    Has("ListNodes", Make<pb::ListNodesResponse>(R"(nodes { id: "n" status { state: DOWN } })"));
-    Has("ListTasks", pb::ListTasksResponse());
+    SetAnswer("ListNodes", Make<pb::ListNodesResponse>(R"(nodes { id: "n" status { state: DOWN } })"));
+    SetAnswer("ListTasks", pb::ListTasksResponse());
   }
   template <class M>
-  void Has(const std::string& method, M answer) {
+  void SetAnswer(const std::string& method, M answer) {
     const Payload payload = Payload::Of(std::move(answer));
     manager_->answers[method] = [payload](const Payload&) { return payload; };
   }
@@ -56,7 +56,7 @@ class ObserverTest : public testing::Test {
     }
     return out;
   }
-  int Calls() {
+  int TakeCallCount() {
     int out = 0;
     for (const auto& [name, count] : std::exchange(manager_->calls, {})) out += count;
     return out;
@@ -71,10 +71,10 @@ class ObserverTest : public testing::Test {
   Result<const Observation*> seen_{Status(Code::kUnknown, "not asked")};
 };
 
-TEST_F(ObserverTest, AsksOnceAndThenListens) {
+TEST_F(ObserverTest, ListsOnceAndThenUsesWatch) {
   EXPECT_THAT(Look(), IsEmpty());
   EXPECT_TRUE(observer_.listens());
-  EXPECT_GT(Calls(), 0);
+  EXPECT_GT(TakeCallCount(), 0);
   Tell("CREATE", ATask("a", 6));
   Tell("CREATE", ATask("b", 6));
   Tell("UPDATE", ATask("a", 7));
@@ -84,7 +84,7 @@ TEST_F(ObserverTest, AsksOnceAndThenListens) {
   EXPECT_EQ(Look(), (Tasks{{"b", 6}}));
   Tell("UPDATE", ATask("b", 8));
   EXPECT_EQ(Look(), (Tasks{{"b", 8}}));
-  EXPECT_EQ(Calls(), 0);
+  EXPECT_EQ(TakeCallCount(), 0);
   const auto request = *Payload::FromBytes(watch_->request).As<pb::WatchRequest>();
   EXPECT_EQ(request->entries(0).filters(0).id(), "s");
   EXPECT_EQ(request->entries(1).filters(0).service_id(), "s");
@@ -92,7 +92,7 @@ TEST_F(ObserverTest, AsksOnceAndThenListens) {
 
 // A follower's events may be older than the leader's answer to the list call.
 TEST_F(ObserverTest, OldReportsChangeNothing) {
-  Has("ListTasks",
+  SetAnswer("ListTasks",
       Make<pb::ListTasksResponse>(R"(tasks { id: "a" meta { version { index: 9 } } })"));
   Tell("UPDATE", ATask("a", 8));
   Tell("UPDATE", "service { id: 's' meta { version { index: 4 } } }");
@@ -100,7 +100,7 @@ TEST_F(ObserverTest, OldReportsChangeNothing) {
   EXPECT_EQ((*seen_)->service.meta().version().index(), 5u);
 }
 
-TEST_F(ObserverTest, KnowsWhichTasksAreAsTheServiceWants) {
+TEST_F(ObserverTest, KnowsWhichTasksMatchTheCurrentSpec) {
   Look();
   Tell("CREATE", ATask("old", 6, 4, "spec { container { image: 'old' } }"));
   Tell("CREATE", ATask("new", 6, 5, "spec { container { image: 'new' } }"));
@@ -119,28 +119,28 @@ TEST_F(ObserverTest, KnowsWhichTasksAreAsTheServiceWants) {
 
 TEST_F(ObserverTest, AsksForNodesOnlyWhileTasksAreToStop) {
   Look();
-  Calls();
+  TakeCallCount();
   Tell("CREATE", ATask("a", 6, 5, "status { state: RUNNING } desired_state: SHUTDOWN"));
   Look();
   EXPECT_TRUE((*seen_)->IsOnDownNode(*(*seen_)->tasks.at(0)));
   Look();
-  EXPECT_EQ(Calls(), 1) << "the nodes are not listed on every poll";
+  EXPECT_EQ(TakeCallCount(), 1) << "the nodes are not listed on every poll";
   now_ += std::chrono::seconds(3);
   Look();
-  EXPECT_EQ(Calls(), 1);
+  EXPECT_EQ(TakeCallCount(), 1);
   Tell("UPDATE", ATask("a", 7, 5, "status { state: SHUTDOWN } desired_state: SHUTDOWN"));
   Look();
   EXPECT_THAT((*seen_)->nodes, IsEmpty());
-  EXPECT_EQ(Calls(), 0);
+  EXPECT_EQ(TakeCallCount(), 0);
 }
 
-TEST_F(ObserverTest, BeginsAnewWhenTheManagerStops) {
+TEST_F(ObserverTest, ListsAgainWhenTheWatchStreamEnds) {
   Look();
   watch_->End({Code::kCancelled, "context canceled"});
   const auto next = std::make_shared<LiveStream>();
   manager_->watches = {next};
   next->Tell(pb::WatchMessage());
-  Has("ListTasks",
+  SetAnswer("ListTasks",
       Make<pb::ListTasksResponse>(R"(tasks { id: "a" meta { version { index: 9 } } })"));
   EXPECT_EQ(Look()["a"], 9u) << "the tasks were listed again";
   Look();
@@ -150,13 +150,13 @@ TEST_F(ObserverTest, BeginsAnewWhenTheManagerStops) {
   EXPECT_EQ(Look()["a"], 10u);
 }
 
-TEST_F(ObserverTest, AsksEachTimeWhereNothingIsReported) {
+TEST_F(ObserverTest, PollsEachTimeWithoutWatch) {
   manager_->watches.clear();
   Look();
   EXPECT_FALSE(observer_.listens());
-  const int first = Calls();
+  const int first = TakeCallCount();
   Look();
-  EXPECT_EQ(Calls(), first);
+  EXPECT_EQ(TakeCallCount(), first);
 }
 
 TEST_F(ObserverTest, SaysWhenTheServiceIsGone) {

@@ -66,7 +66,7 @@ Plugins:  unknown (this version does not report them)
   EXPECT_THAT(Run({"plugin", "ls", "--no-trunc"}).out, HasSubstr("w1000\n"));
 }
 
-TEST_F(PluginCommandTest, ProgramsGetOneEntryForEachNode) {
+TEST_F(PluginCommandTest, JsonAndTemplatesHaveOneEntryForEachNode) {
   const auto all =
       nlohmann::json::parse(Run({"plugin", "ls", "--cluster", "--format", "json"}).out);
   ASSERT_EQ(all.size(), 1005U);
@@ -76,7 +76,7 @@ TEST_F(PluginCommandTest, ProgramsGetOneEntryForEachNode) {
               testing::StartsWith("engine=unknown\nm1=executor-oci, raft, rules 1.2\n"));
 }
 
-TEST_F(PluginCommandTest, ScriptsForThisNodesProgramsGetNothingElse) {
+TEST_F(PluginCommandTest, ScriptsGetOnlyThisNodesExternalPlugins) {
   EXPECT_THAT(Run({"plugin", "ls", "--format", "json"}).err, HasSubstr("this node has no plugin"));
   Answer("ListPlugins", Make<swarmd::v1::ListPluginsResponse>("plugins { name: 'python' }"));
   EXPECT_EQ(Run({"plugin", "ls", "-q"}).out, "python\n");

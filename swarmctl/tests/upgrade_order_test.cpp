@@ -33,7 +33,7 @@ TEST(UpgradeOrderTest, NodesThatAreDownComeFirstAndTheLeaderLast) {
   EXPECT_EQ(order, "wmWWML");
 }
 
-TEST(UpgradeOrderTest, NoRestartCostsAMajorityThatCanBeKept) {
+TEST(UpgradeOrderTest, RefusesARestartThatLosesQuorumAvoidably) {
   const auto first_may_restart = [](const char* letters) {
     const std::vector<pb::Node> nodes = NodesByLetters(letters);
     return CheckMajorityWithout(nodes[0], nodes).ok();

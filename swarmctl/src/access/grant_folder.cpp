@@ -24,12 +24,12 @@ Status CannotWrite(const std::string& path) {
 GrantFolder::~GrantFolder() {
   if (kept_) return;
   for (const std::string& name : files_) unlinkat(folder_.get(), name.c_str(), 0);
-  if (made_) rmdir(path_.c_str());
+  if (created_folder_) rmdir(path_.c_str());
 }
 
 Status GrantFolder::Create() {
-  made_ = mkdir(path_.c_str(), 0700) == 0;
-  if (!made_ && errno != EEXIST) return CannotWrite(path_);
+  created_folder_ = mkdir(path_.c_str(), 0700) == 0;
+  if (!created_folder_ && errno != EEXIST) return CannotWrite(path_);
   folder_.Reset(open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!folder_) return CannotWrite(path_);
   std::error_code unreadable;

@@ -29,7 +29,7 @@ class GrantFolder {
   const std::string path_;
   base::Fd folder_;
   std::vector<std::string> files_;
-  bool made_ = false;
+  bool created_folder_ = false;
   bool kept_ = false;
 };
 

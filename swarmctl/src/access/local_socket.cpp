@@ -21,10 +21,10 @@ base::Fd ConnectToSocket(const std::string& path) {
 }
 
 bool AcceptsPlaintext(const std::string& path) {
-  constexpr int kMilliseconds = 50;
+  constexpr int kOfferTimeoutMilliseconds = 50;
   const base::Fd fd = ConnectToSocket(path);
   pollfd readable{fd.get(), POLLIN, 0};
-  if (!fd || shutdown(fd.get(), SHUT_WR) != 0 || poll(&readable, 1, kMilliseconds) != 1)
+  if (!fd || shutdown(fd.get(), SHUT_WR) != 0 || poll(&readable, 1, kOfferTimeoutMilliseconds) != 1)
     return false;
   std::string answer(rpc::kPlaintextOffer.size(), '\0');
   return read(fd.get(), answer.data(), answer.size()) > 0 && answer == rpc::kPlaintextOffer;

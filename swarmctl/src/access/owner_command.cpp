@@ -13,11 +13,11 @@
 namespace swarm::ctl {
 namespace {
 
-bool IsPlain(const std::string& text, std::string_view further) {
+bool IsPlainOwnerName(const std::string& text, std::string_view punctuation) {
   constexpr std::size_t kLongest = 255;
-  return text.size() <= kLongest && std::ranges::all_of(text, [further](char c) {
+  return text.size() <= kLongest && std::ranges::all_of(text, [punctuation](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                  further.find(c) != std::string_view::npos;
+                  punctuation.find(c) != std::string_view::npos;
          });
 }
 
@@ -29,7 +29,7 @@ Result<std::string> OwnedName(const std::string& kind, const std::string& given)
   }
   const bool pattern = given.ends_with('*') || given.ends_with('#');
   const std::string fixed = given.substr(0, given.size() - (pattern ? 1 : 0));
-  if (!fixed.empty() && IsPlain(fixed, "_.-")) return given;
+  if (!fixed.empty() && IsPlainOwnerName(fixed, "_.-")) return given;
   return Status(Code::kInvalidArgument,
                 "invalid volume name: use at most 255 letters, digits and the characters _ . -");
 }
@@ -67,18 +67,18 @@ Status ShowOwners(Invocation& run, const std::string& kind,
 }
 
 Status RunOwner(Invocation& run, const std::string& kind) {
-  const bool to_none = run.flags.Bool("no-stack");
-  const bool gives = run.flags.Given("stack") || to_none;
+  const bool no_stack = run.flags.Bool("no-stack");
+  const bool sets_owner = run.flags.Given("stack") || no_stack;
   const bool forgets = run.flags.Bool("forget");
-  if ((gives && forgets) || (to_none && run.flags.Given("stack"))) {
+  if ((sets_owner && forgets) || (no_stack && run.flags.Given("stack"))) {
     return run.Misused("--stack, --no-stack and --forget cannot be combined");
   }
   pb::ListResourcesRequest list;
   list.mutable_filters()->set_kind(access::kOwnerKind);
   access::Owner owner{kind, "", run.flags.String("stack")};
-  if (!IsPlain(owner.stack, "_.-"))
+  if (!IsPlainOwnerName(owner.stack, "_.-"))
     return run.Misused("--stack takes a stack's name, not a pattern");
-  if (gives || forgets || !run.arguments.empty()) {
+  if (sets_owner || forgets || !run.arguments.empty()) {
     SWARM_ASSIGN_OR_RETURN(
         const std::string given,
         run.OneArgument("the " + kind + "'s name is missing", "owner takes at most 1 argument"));
@@ -88,12 +88,12 @@ Status RunOwner(Invocation& run, const std::string& kind) {
   SWARM_ASSIGN_OR_RETURN(const auto found,
                          run.client.Call<pb::ListResourcesResponse>("ListResources", list));
   const pb::Resource* record = found.resources().empty() ? nullptr : &found.resources(0);
-  if (!gives && !owner.name.empty() && record == nullptr) {
+  if (!sets_owner && !owner.name.empty() && record == nullptr) {
     return {Code::kNotFound, kind + " " + owner.name + " has no recorded owner\nhint: `swarmctl " +
                                  kind + " owner` lists the recorded owners"};
   }
-  if (!gives && !forgets) return ShowOwners(run, kind, found);
-  if (gives) {
+  if (!sets_owner && !forgets) return ShowOwners(run, kind, found);
+  if (sets_owner) {
     SWARM_RETURN_IF_ERROR(SetOwner(run.client, owner, record));
   } else {
     pb::RemoveResourceRequest remove;

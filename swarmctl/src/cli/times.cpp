@@ -28,7 +28,7 @@ std::optional<Duration> ParseAge(std::string text) {
 
 // Returns seconds since 1970. A time of day without a date means its most recent occurrence. A date
 // without a time means the day's beginning, or its end if `is_until` is set.
-std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t now, bool ends) {
+std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t now, bool is_until) {
   std::string day;
   std::string clock;
   std::string zone;
@@ -41,8 +41,8 @@ std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t
   std::tm parts{};
   if (zone.size() > 3 && strptime(zone.c_str(), "%z", &parts) == nullptr) return std::nullopt;
   const std::time_t offset = parts.tm_gmtoff;
-  const std::time_t there = now + offset;
-  zone.empty() ? localtime_r(&now, &parts) : gmtime_r(&there, &parts);
+  const std::time_t now_in_zone = now + offset;
+  zone.empty() ? localtime_r(&now, &parts) : gmtime_r(&now_in_zone, &parts);
   const auto read = [&parts](const std::string& part, const char* format) {
     const char* end = strptime(part.c_str(), format, &parts);
     return end != nullptr && *end == '\0';
@@ -59,11 +59,11 @@ std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t
     return zone.empty() ? mktime(&moved) : timegm(&moved) - offset;
   };
   const bool yesterday = day == "yesterday" || (day.empty() && days_later(0) > now);
-  return days_later((yesterday ? -1 : 0) + (ends && clock.empty() ? 1 : 0));
+  return days_later((yesterday ? -1 : 0) + (is_until && clock.empty() ? 1 : 0));
 }
 
-Result<google::protobuf::Timestamp> ParseLimit(const std::string& text, WallTime now, bool ends) {
-  const std::string flag = ends ? "--until" : "--since";
+Result<google::protobuf::Timestamp> ParseSinceOrUntil(const std::string& text, WallTime now, bool is_until) {
+  const std::string flag = is_until ? "--until" : "--since";
   using namespace std::chrono_literals;
   using google::protobuf::util::TimeUtil;
   google::protobuf::Timestamp out;
@@ -73,7 +73,7 @@ Result<google::protobuf::Timestamp> ParseLimit(const std::string& text, WallTime
     out = TimeUtil::NanosecondsToTimestamp(now.time_since_epoch().count()) -
           TimeUtil::NanosecondsToDuration(ago->count());
   } else if (const auto typed =
-                 ParseDayAndTime(ToLower(Trim(text)), now.time_since_epoch() / 1s, ends)) {
+                 ParseDayAndTime(ToLower(Trim(text)), now.time_since_epoch() / 1s, is_until)) {
     out.set_seconds(*typed);
   } else if (!TimeUtil::FromString(text, &out)) {
     return Bad(flag +
@@ -90,11 +90,11 @@ Result<google::protobuf::Timestamp> ParseLimit(const std::string& text, WallTime
 }  // namespace
 
 Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now) {
-  return ParseLimit(text, now, /*ends=*/false);
+  return ParseSinceOrUntil(text, now, /*is_until=*/false);
 }
 
 Result<google::protobuf::Timestamp> ParseUntil(const std::string& text, WallTime now) {
-  return ParseLimit(text, now, /*ends=*/true);
+  return ParseSinceOrUntil(text, now, /*is_until=*/true);
 }
 
 }  // namespace swarm::ctl

@@ -60,9 +60,9 @@ Status AwaitNode(Invocation& run, Duration timeout) {
                   "hint: use `docker swarm init`, `join`, `leave` or `unlock` there",
               Cause::kUnknownMethod};
     }
-    const bool lasting = status.ok() || status.code() == Code::kDeadlineExceeded ||
+    const bool is_final = status.ok() || status.code() == Code::kDeadlineExceeded ||
                          status.cause() == Cause::kNoPermission;
-    if (lasting || run.environment.steady() >= end || !run.environment.pause(kPollInterval))
+    if (is_final || run.environment.steady() >= end || !run.environment.pause(kPollInterval))
       return status;
   }
 }
@@ -82,7 +82,7 @@ Status AwaitAndCheckNode(Invocation& run) {
 
 // Makes a call that changes the node's membership, and waits for the node if that restarts it.
 template <class Request>
-Result<State> Change(Invocation& run, const std::string& method, Request request) {
+Result<State> ChangeMembership(Invocation& run, const std::string& method, Request request) {
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
   Result<State> state = CallNode(run, method, Payload::Of(std::move(request)));
   // A node that has left closes its socket right after it answers, so the answer can be lost. Ask
@@ -114,7 +114,7 @@ Status AwaitReady(Invocation& run, Duration timeout) {
   return Bad("this node has not reached its cluster's leader; the log of swarmd says why");
 }
 
-std::string WithUsualPort(const std::string& address) {
+std::string WithDefaultManagerPort(const std::string& address) {
   base::HostPort parts = base::HostPort::Split(address);
   if (parts.port.empty()) parts.port = "4242";
   return parts.ToString();
@@ -165,7 +165,7 @@ Status ApplyClusterSettings(Invocation& run, const pb::ClusterSpec& settings) {
 Status RefuseSettings(Invocation& run, const Status& why, bool is_new) {
   swarmd::v1::LeaveClusterRequest leave;
   leave.set_force(true);
-  const bool left = is_new && Change(run, "LeaveCluster", std::move(leave)).ok();
+  const bool left = is_new && ChangeMembership(run, "LeaveCluster", std::move(leave)).ok();
   return why.WithMessage(why.message() +
                          (left ? "\nhint: no cluster was created; correct the error and try again"
                                : "\nhint: the cluster runs without these settings; use `swarmctl "
@@ -226,7 +226,7 @@ Status InitFromBackup(Invocation& run) {
   *request.mutable_node() = NodeOptionsOf(run.flags);
   SWARM_ASSIGN_OR_RETURN(*request.mutable_from(), RecoverySourceOf(run));
   SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
-  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "RecoverCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const State state, ChangeMembership(run, "RecoverCluster", std::move(request)));
   run.out +=
       "This node (" + state.node_id() + ") is now the only manager of the backup's cluster.\n";
   SWARM_RETURN_IF_ERROR(PrintUnlockKey(run));
@@ -255,7 +255,7 @@ Status Init(Invocation& run, bool after_installation) {
   if (!after_installation) SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   const bool is_new = before.state() == State::OUTSIDE;
-  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "InitCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const State state, ChangeMembership(run, "InitCluster", std::move(request)));
   const auto given = [&run](const FlagSpec& flag) { return run.flags.Given(flag.name); };
   if (std::ranges::any_of(ClusterSettingFlags(), given)) {
     const Status applied = ApplyClusterSettings(run, settings);
@@ -287,7 +287,7 @@ Status JoinCluster(Invocation& run) {
     if (!node.ok() || node->state() != State::WORKER) return misused();
   }
   swarmd::v1::JoinClusterRequest request;
-  request.set_address(WithUsualPort(run.arguments[0]));
+  request.set_address(WithDefaultManagerPort(run.arguments[0]));
   // Decode the token, because "$(cat FILE)" keeps the file's byte-order mark and carriage return.
   SWARM_ASSIGN_OR_RETURN(const std::string token,
                          DecodeCredential(has_token ? run.arguments[1] : "", "the token"));
@@ -302,7 +302,7 @@ Status JoinCluster(Invocation& run) {
   SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   const bool was_worker = before.state() == State::WORKER;
-  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "JoinCluster", request));
+  SWARM_ASSIGN_OR_RETURN(const State state, ChangeMembership(run, "JoinCluster", request));
   if (was_worker) {
     run.out += "This node (" + state.node_id() + ") now uses the manager at " + request.address() +
                ". It stays a worker of its cluster, and keeps its tasks.\n";
@@ -328,7 +328,7 @@ Status Leave(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   const bool has_agent = before.state() == State::WORKER || before.state() == State::MANAGER;
   const auto data = has_agent ? DataOnThisNode(run) : std::vector<LocalVolume>();
-  SWARM_ASSIGN_OR_RETURN(const State after, Change(run, "LeaveCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const State after, ChangeMembership(run, "LeaveCluster", std::move(request)));
   run.out += "This node has left its cluster.\n";
   if (!after.kept_logs().empty()) {
     run.err += "Warning: the Raft log from this node's time as a manager stays in " +
@@ -359,7 +359,7 @@ Status Unlock(Invocation& run) {
   swarmd::v1::UnlockManagerRequest request;
   SWARM_ASSIGN_OR_RETURN(*request.mutable_key(), ReadSecret(run, "Unlock key: "));
   if (request.key().empty()) return Bad("give the unlock key, SWMKEY-1-..., on standard input");
-  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "UnlockManager", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const State state, ChangeMembership(run, "UnlockManager", std::move(request)));
   run.out += "This manager is unlocked.\n";
   if (!state.ready()) {
     run.err +=
@@ -369,7 +369,7 @@ Status Unlock(Invocation& run) {
   return Status::Ok();
 }
 
-std::vector<FlagSpec> EntryFlags() {
+std::vector<FlagSpec> InitAndJoinFlags() {
   return {{"advertise-addr", 0, FlagKind::kString, "",
            "IP address or network interface, with or without a port, at which other nodes reach "
            "this node (default: detected)"},
@@ -398,7 +398,7 @@ std::vector<FlagSpec> InitFlags() {
       {"force-new-cluster", 0, FlagKind::kBool, "",
        "Recover from a lost majority: make this node the only manager, keeping all cluster data"}};
   for (FlagSpec& flag : RecoveryFlags()) flags.push_back(std::move(flag));
-  for (FlagSpec& flag : EntryFlags()) flags.push_back(std::move(flag));
+  for (FlagSpec& flag : InitAndJoinFlags()) flags.push_back(std::move(flag));
   for (FlagSpec& flag : ClusterSettingFlags()) flags.push_back(std::move(flag));
   return flags;
 }
@@ -421,7 +421,7 @@ Status CreateOrFinishCluster(Invocation& run) {
   if (before.state() == State::OUTSIDE) return Init(run, true);
   run.out +=
       "The cluster exists already, and keeps its addresses, its data and its autolock setting.\n";
-  for (const FlagSpec& flag : EntryFlags()) {
+  for (const FlagSpec& flag : InitAndJoinFlags()) {
     if (!run.flags.Given(flag.name)) continue;
     run.Warn("--" + flag.name + " changes nothing now. To erase the cluster and begin again, " +
              StepsToBeginAgain(run, "") + "and repeat this command");
@@ -440,7 +440,7 @@ Command JoinClusterCommand() {
       {},
       "ADDRESS TOKEN",
       "Join this node to a cluster",
-      EntryFlags(),
+      InitAndJoinFlags(),
       {},
       JoinCluster,
       Completes::kNothing,

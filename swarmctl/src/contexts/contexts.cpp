@@ -14,7 +14,7 @@ namespace {
 
 // Saves the context's cluster ID and preferred manager. The file is read again, because it may have
 // changed. Errors are ignored, because a CI job's file may be read-only.
-void SaveAnswer(const Environment& environment, const std::string& name,
+void SaveClusterIdAndPreferred(const Environment& environment, const std::string& name,
                 const SavedContext& context) {
   auto contexts = ReadContexts(environment);
   if (!contexts.ok()) return;
@@ -99,7 +99,7 @@ Result<CheckCluster> ApplyContext(const Environment& environment, Flags* flags) 
     if (context->cluster_id.empty() || (id == context->cluster_id && address != first)) {
       if (address != first) context->preferred = address;
       context->cluster_id = id;
-      SaveAnswer(environment, name, *context);
+      SaveClusterIdAndPreferred(environment, name, *context);
     }
     if (id == context->cluster_id) return Status::Ok();
     return {Code::kFailedPrecondition,

@@ -18,7 +18,7 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 
 // "on_failure" and "ON_FAILURE" become "on-failure".
-std::string AsTyped(const std::string& name) {
+std::string CommandLineSpelling(const std::string& name) {
   std::string out = ToLower(name);
   std::ranges::replace(out, '_', '-');
   return out;
@@ -28,8 +28,8 @@ bool IsDurationField(const FieldDescriptor& field) {
   return field.message_type() == google::protobuf::Duration::descriptor();
 }
 
-Status CheckCanBeTyped(const FieldDescriptor& field) {
-  if (field.is_map()) return CheckCanBeTyped(*field.message_type()->map_value());
+Status CheckIsCommandLineField(const FieldDescriptor& field) {
+  if (field.is_map()) return CheckIsCommandLineField(*field.message_type()->map_value());
   if (field.message_type() == nullptr || IsDurationField(field)) return Status::Ok();
   return Bad("the field " + field.name() + " is a message, which users cannot type");
 }
@@ -37,7 +37,7 @@ Status CheckCanBeTyped(const FieldDescriptor& field) {
 std::vector<std::string> ChoicesOf(const FieldDescriptor& field) {
   std::vector<std::string> out;
   for (int i = 0; field.enum_type() != nullptr && i < field.enum_type()->value_count(); ++i)
-    out.push_back(AsTyped(field.enum_type()->value(i)->name()));
+    out.push_back(CommandLineSpelling(field.enum_type()->value(i)->name()));
   return out;
 }
 
@@ -78,7 +78,7 @@ Status SetFromText(const FieldDescriptor* field, std::string text, Message* mess
     SetDuration(*duration, &value);
     text = "{" + value.ShortDebugString() + "}";
   } else if (const auto choices = ChoicesOf(*field); !choices.empty()) {
-    const auto found = std::ranges::find(choices, AsTyped(text));
+    const auto found = std::ranges::find(choices, CommandLineSpelling(text));
     if (found == choices.end()) return Bad("must be one of " + Join(choices, ", "));
     text = field->enum_type()->value(static_cast<int>(found - choices.begin()))->name();
   }
@@ -120,14 +120,14 @@ Status DescribeInput(const google::protobuf::MethodDescriptor& method, Command* 
   for (const std::string& name : names) {
     const FieldDescriptor* field = method.input_type()->FindFieldByName(name);
     if (field == nullptr) return Bad("the request has no field " + name);
-    SWARM_RETURN_IF_ERROR(CheckCanBeTyped(*field));
-    usage.push_back("<" + AsTyped(name) + (description.for_each() ? ">..." : ">"));
+    SWARM_RETURN_IF_ERROR(CheckIsCommandLineField(*field));
+    usage.push_back("<" + CommandLineSpelling(name) + (description.for_each() ? ">..." : ">"));
     if (!fields::OptionsOf(*field).secret()) continue;
     if (&name != &*names.rbegin() || description.for_each())
       return Bad("the secret argument " + name + " must come last, and once");
     usage.back() = "[" + usage.back() + "|-]";
     command->flags.push_back(
-        {"file", 'f', FlagKind::kString, "", "Read the " + AsTyped(name) + " from this file"});
+        {"file", 'f', FlagKind::kString, "", "Read the " + CommandLineSpelling(name) + " from this file"});
     command->flags.back().completes = Completes::kFiles;
   }
   command->arguments = Join(usage, " ");
@@ -135,8 +135,8 @@ Status DescribeInput(const google::protobuf::MethodDescriptor& method, Command* 
     const FieldDescriptor& field = *method.input_type()->field(i);
     const std::string& help = fields::OptionsOf(field).flag();
     if (help.empty()) continue;
-    SWARM_RETURN_IF_ERROR(CheckCanBeTyped(field));
-    command->flags.push_back({AsTyped(field.name()), 0, FlagKindOf(field), "",
+    SWARM_RETURN_IF_ERROR(CheckIsCommandLineField(field));
+    command->flags.push_back({CommandLineSpelling(field.name()), 0, FlagKindOf(field), "",
                               Escaped(help) + UsageOf(field), "", ChoicesOf(field)});
   }
   return Status::Ok();
@@ -155,7 +155,7 @@ Status FillRequest(Invocation& run, const google::protobuf::MethodDescriptor& me
   };
   for (std::size_t i = 0; i < count; ++i) {
     const FieldDescriptor* field = method.input_type()->FindFieldByName(names[static_cast<int>(i)]);
-    const std::string name = AsTyped(field->name());
+    const std::string name = CommandLineSpelling(field->name());
     if (fields::OptionsOf(*field).secret())
       SWARM_RETURN_IF_ERROR(ReadSecretArgument(run, name, count, &arguments));
     if (i == arguments.size()) return run.Misused("the " + name + " is missing");
@@ -163,7 +163,7 @@ Status FillRequest(Invocation& run, const google::protobuf::MethodDescriptor& me
   }
   for (int i = 0; i < method.input_type()->field_count(); ++i) {
     const FieldDescriptor* field = method.input_type()->field(i);
-    const std::string name = AsTyped(field->name());
+    const std::string name = CommandLineSpelling(field->name());
     if (fields::OptionsOf(*field).flag().empty() || !run.flags.Given(name)) continue;
     std::vector<std::string> texts =
         field->is_repeated() ? run.flags.Strings(name) : std::vector{run.flags.String(name)};

@@ -20,7 +20,7 @@ namespace swarm::ctl {
 namespace {
 
 // How long to wait for the measurements. A node reports a fault after about 20 seconds.
-constexpr Duration kUntilPathsAreMeasured = std::chrono::seconds(75);
+constexpr Duration kPathMeasurementTimeout = std::chrono::seconds(75);
 
 struct PathEnd {
   std::string name;
@@ -206,7 +206,7 @@ void CheckNetworkOf(Invocation& run, const std::vector<RemoteMachine>& added) {
   }
   run.out += "Checking the network between the nodes.\n";
   run.Flush();
-  const SteadyTime end = run.environment.steady() + kUntilPathsAreMeasured;
+  const SteadyTime end = run.environment.steady() + kPathMeasurementTimeout;
   PathFindings found;
   do {
     const auto nodes = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());

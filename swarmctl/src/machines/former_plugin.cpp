@@ -12,7 +12,7 @@ namespace swarm::ctl {
 Status FormerPlugin::Read(const RemoteMachine& machine, const MachinePlugins& present,
                           const FileChanges& changes) {
   const MachinePlugin& plugin = present.plugins.at(name_);
-  if (!plugin.IsUsersAndNeeded()) return {};
+  if (!plugin.IsUserPluginInUse()) return {};
   if (!settings_ && changes.contains(SettingsPathOf(name_))) settings_ = plugin.settings;
   std::optional<RemoteFile> file = plugin.own_file;
   const auto installed = plugin.builds.find(host::PluginFile(present.folder, name_));

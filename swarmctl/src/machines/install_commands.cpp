@@ -24,7 +24,7 @@
 namespace swarm::ctl {
 namespace {
 
-Status OfAnotherCluster(const RemoteMachine& machine) {
+Status OtherClusterError(const RemoteMachine& machine) {
   return machine.Error(
       "it belongs to another cluster (" + machine.facts().cluster_id +
       "), so nothing was changed\nhint: to use that cluster, run `swarmctl context create NAME " +
@@ -79,7 +79,7 @@ Result<std::string> ContextForNewCluster(Invocation& run, const Contexts& contex
   if (!cluster.empty() && !known_as.empty())
     return machine.Error("it is a node of your cluster already\nhint: run `swarmctl context use " +
                          known_as + "`");
-  if (!cluster.empty()) return OfAnotherCluster(machine);
+  if (!cluster.empty()) return OtherClusterError(machine);
   const std::string name = given.empty() ? machine.host() : given;
   if (!contexts.CheckHas(name).ok()) return name;
   return Bad("the context " + name +
@@ -96,10 +96,10 @@ Status CreateClusterOn(Invocation& run, const RemoteMachine& machine, const std:
   Client client([&] { return run.environment.connect(machine.address()); },
                 {.timeout = run.client.TimeLeft(), .clock = run.environment.steady});
   Invocation there(client, run.environment, std::move(flags), {});
-  const Status founded = CreateOrFinishCluster(there);
+  const Status creation = CreateOrFinishCluster(there);
   run.out += there.out.Take();
   run.err += there.err.Take();
-  SWARM_RETURN_IF_ERROR(founded);
+  SWARM_RETURN_IF_ERROR(creation);
   SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(client));
   SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
   SWARM_RETURN_IF_ERROR(contexts.CheckHas(context));
@@ -136,8 +136,8 @@ Status InitThroughSsh(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(contexts, ReadContexts(run.environment));
   contexts.by_name.try_emplace(name, SavedContext{{machine.address()}, ""});
   SWARM_RETURN_IF_ERROR(WriteContexts(run.environment, contexts));
-  if (const Status founded = CreateClusterOn(run, machine, name); !founded.ok())
-    return machine.Error(RemoteErrorText(founded, machine.address()).value_or(founded.message()));
+  if (const Status creation = CreateClusterOn(run, machine, name); !creation.ok())
+    return machine.Error(RemoteErrorText(creation, machine.address()).value_or(creation.message()));
   run.out += "\n" + machine.host() +
              " is the cluster's manager. Your commands now go there, through the context " + name +
              ".\nTo add machines, run `swarmctl node add ssh://HOST`.\n";
@@ -257,7 +257,7 @@ Status AddMachines(Invocation& run) {
     if (std::ranges::count(machines, address, &RemoteMachine::address) > 0) continue;
     SWARM_ASSIGN_OR_RETURN(RemoteMachine machine, RemoteMachine::Open(run, address, &password));
     const std::string& id = machine.facts().cluster_id;
-    if (!id.empty() && id != cluster.id()) return OfAnotherCluster(machine);
+    if (!id.empty() && id != cluster.id()) return OtherClusterError(machine);
     if (!id.empty()) SWARM_RETURN_IF_ERROR(NodeOfMachine(run, machine).status());
     SWARM_RETURN_IF_ERROR(FilesToInstall(machine, folder).status());
     if (id.empty()) {

@@ -16,7 +16,7 @@ struct RemoteFile {
 struct MachinePlugin {
   // Whether the user has supplied the plugin's file, and the node is configured to run it or runs
   // it.
-  bool IsUsersAndNeeded() const {
+  bool IsUserPluginInUse() const {
     return (own_file || !builds.empty()) && (settings || !section.empty() || runs);
   }
 

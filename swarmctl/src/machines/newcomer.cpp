@@ -19,7 +19,7 @@ namespace swarm::ctl {
 namespace {
 
 // The leader marks an unreachable node as down well within this time.
-constexpr Duration kUntilNodeIsDown = std::chrono::seconds(45);
+constexpr Duration kNodeDownTimeout = std::chrono::seconds(45);
 
 bool IsDeadNode(const pb::Node& node) {
   return node.status().state() == pb::NodeStatus::DOWN &&
@@ -44,7 +44,7 @@ std::string AddressInCommon(Invocation& run, const RemoteMachine& machine, const
 // leader notices that its node is gone.
 Result<pb::ListNodesResponse> NodesOnceAddressIsFree(Invocation& run,
                                                      const RemoteMachine& machine) {
-  const SteadyTime end = run.environment.steady() + kUntilNodeIsDown;
+  const SteadyTime end = run.environment.steady() + kNodeDownTimeout;
   for (bool first = true;; first = false) {
     SWARM_ASSIGN_OR_RETURN(
         auto all, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
@@ -85,7 +85,7 @@ std::string FreeNodeName(const RemoteMachine& machine, const std::vector<pb::Nod
 }
 
 // Returns the error that asks for --replace, and lists the data that the replacement would lose.
-Status NeedsConsent(Invocation& run, const RemoteMachine& machine, const pb::Node& dead) {
+Status ReplaceFlagRequiredError(Invocation& run, const RemoteMachine& machine, const pb::Node& dead) {
   NameDataLeft(run, "Warning: if the node is replaced, the cluster loses this data:",
                DataOnNode(run, dead, false));
   return machine.Error(
@@ -152,8 +152,8 @@ Status DemoteDeadManager(Invocation& run, const std::string& id) {
 Result<Newcomer> PlanNewcomer(Invocation& run, const RemoteMachine& machine,
                               const std::vector<std::string>& reserved) {
   SWARM_ASSIGN_OR_RETURN(const auto all, NodesOnceAddressIsFree(run, machine));
-  const bool chosen = run.flags.Given("name");
-  Newcomer plan{chosen ? run.flags.String("name") : machine.facts().hostname, {}};
+  const bool name_is_given = run.flags.Given("name");
+  Newcomer plan{name_is_given ? run.flags.String("name") : machine.facts().hostname, {}};
   std::set<std::string> taken;
   for (const std::string& name : reserved) taken.insert(ToLower(name));
   std::vector<pb::Node> namesakes;
@@ -172,14 +172,14 @@ Result<Newcomer> PlanNewcomer(Invocation& run, const RemoteMachine& machine,
   // under that name.
   for (const pb::Node& node : plan.replaces) {
     const std::string& name = node.description().hostname();
-    if (!chosen && base::IsNodeName(name) && !taken.contains(ToLower(name)) &&
+    if (!name_is_given && base::IsNodeName(name) && !taken.contains(ToLower(name)) &&
         !DataOnNode(run, node, false).empty())
       return Newcomer{name, plan.replaces};
   }
   // The address identifies the machine's former node more reliably than a shared hostname does.
-  if (!chosen && !plan.replaces.empty() && !namesakes.empty()) taken.insert(ToLower(plan.name));
+  if (!name_is_given && !plan.replaces.empty() && !namesakes.empty()) taken.insert(ToLower(plan.name));
   if (taken.contains(ToLower(plan.name))) {
-    if (chosen) {
+    if (name_is_given) {
       return machine.Error("another node has the name " + plan.name +
                            ", so nothing was changed\nhint: choose another one with --name");
     }
@@ -192,7 +192,7 @@ Result<Newcomer> PlanNewcomer(Invocation& run, const RemoteMachine& machine,
                          "or choose another name with --name");
   }
   if (namesakes.empty()) return plan;
-  if (!run.flags.Bool("replace")) return NeedsConsent(run, machine, namesakes[0]);
+  if (!run.flags.Bool("replace")) return ReplaceFlagRequiredError(run, machine, namesakes[0]);
   plan.replaces.push_back(namesakes[0]);
   return plan;
 }

@@ -89,8 +89,8 @@ Status InstallPlugin(Invocation& run) {
   if (run.flags.Given("settings")) {
     SWARM_ASSIGN_OR_RETURN(settings, run.environment.read(run.flags.String("settings")));
   }
-  bool one_has_settings = false;
-  bool one_gets_defaults = false;
+  bool any_node_has_settings = false;
+  bool any_node_gets_defaults = false;
   bool plugin_fails = false;
   FormerPlugin former(run, name);
   const auto plan = [&](const pb::Node& node, RemoteMachine& machine) -> Result<NodeStep> {
@@ -98,11 +98,11 @@ Status InstallPlugin(Invocation& run) {
     FileChanges changes;
     SWARM_RETURN_IF_ERROR(PlanInstallation(machine, present, name, builds, settings, &changes));
     const MachinePlugin& plugin = present.plugins[name];
-    one_has_settings = one_has_settings || HasSettings(plugin);
-    one_gets_defaults = one_gets_defaults || (!settings && changes.contains(SettingsPathOf(name)));
+    any_node_has_settings = any_node_has_settings || HasSettings(plugin);
+    any_node_gets_defaults = any_node_gets_defaults || (!settings && changes.contains(SettingsPathOf(name)));
     NodeStep step{"has this build of " + name + " already"};
     if (!changes.empty()) {
-      const std::string verb = plugin.IsUsersAndNeeded() ? "updates " : "installs ";
+      const std::string verb = plugin.IsUserPluginInUse() ? "updates " : "installs ";
       step = PluginStep(machine, verb + name, changes);
       SWARM_RETURN_IF_ERROR(former.Read(machine, present, changes));
     } else if (present.restart_due || !machine.facts().runs_release ||
@@ -118,7 +118,7 @@ Status InstallPlugin(Invocation& run) {
   };
   RollingChange change(run, "change");
   SWARM_RETURN_IF_ERROR(change.Plan(ArgumentsThatAre(run, true), plan));
-  if (one_has_settings && one_gets_defaults) {
+  if (any_node_has_settings && any_node_gets_defaults) {
     return Bad("some nodes have settings for " + name +
                ", and others would get its defaults, so nothing was changed\nhint: give the "
                "settings with --settings FILE");
@@ -146,7 +146,7 @@ Status RemovePlugin(Invocation& run) {
     for (const auto& [path, digest] : plugin.builds) changes[path] = std::nullopt;
     const std::string kept =
         plugin.own_file ? ", but keeps your file " + plugin.own_file->path : "";
-    if (!changes.empty() || present.restart_due || plugin.IsUsersAndNeeded())
+    if (!changes.empty() || present.restart_due || plugin.IsUserPluginInUse())
       return PluginStep(machine, "removes " + name + kept, changes);
     return NodeStep{plugin.runs ? "keeps " + name + ", which comes with swarmd"
                                 : "has no plugin " + name};
@@ -173,7 +173,7 @@ Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
   PluginBuilds reader(run);
   FileChanges changes;
   for (const auto& [name, plugin] : wanted.plugins) {
-    if (!plugin.IsUsersAndNeeded() || !present.plugins[name].section.empty()) continue;
+    if (!plugin.IsUserPluginInUse() || !present.plugins[name].section.empty()) continue;
     // Skip a plugin that replaces a part of the node, such as consensus, because a file in
     // plugins.d can only add plugins. For a worker, also skip a plugin with settings in the
     // leader's swarmd.yaml, because they may contain passwords.

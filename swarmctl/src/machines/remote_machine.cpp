@@ -74,30 +74,30 @@ Result<std::string> RemoteMachine::Ssh(const std::string& command, Program progr
   const std::size_t begin = done.out.find(kBeginMark);
   const std::size_t end = done.out.rfind(kEndMark);
   if (begin == std::string::npos || end == std::string::npos) {
-    const std::string said = Trim(absl::StrReplaceAll(done.err, {{"\r", ""}}) +
+    const std::string output = Trim(absl::StrReplaceAll(done.err, {{"\r", ""}}) +
                                   (begin == std::string::npos ? done.out : ""));
     return Status(Code::kAborted,
-                  absl::StrCat(address_, ": ", said.empty() ? done.status.message() : said,
+                  absl::StrCat(address_, ": ", output.empty() ? done.status.message() : output,
                                "\nhint: ", SshHint(ssh_), ", and run this command again"));
   }
-  std::string said = Trim(done.out.substr(0, end).substr(begin + kBeginMark.size()));
+  std::string output = Trim(done.out.substr(0, end).substr(begin + kBeginMark.size()));
   const std::string code = Trim(done.out.substr(end + kEndMark.size()));
-  if (code.starts_with('0')) return said;
+  if (code.starts_with('0')) return output;
   // Drop the warnings, which would hide the cause of the failure.
-  std::vector<std::string> lines = Split(said, '\n');
+  std::vector<std::string> lines = Split(output, '\n');
   std::erase_if(lines, [](const std::string& line) { return line.starts_with("Warning: "); });
-  said = absl::StrReplaceAll(Join(lines, "\n"), {{"Error: ", ""}});
-  return Error(said.empty() ? "a command on the machine exited with code " + code : said);
+  output = absl::StrReplaceAll(Join(lines, "\n"), {{"Error: ", ""}});
+  return Error(output.empty() ? "a command on the machine exited with code " + code : output);
 }
 
 Status RemoteMachine::BecomeRoot(std::string* password) {
   SWARM_ASSIGN_OR_RETURN(
-      const std::string said,
+      const std::string output,
       Ssh("echo uid=$(id -u); echo user=$(id -un); echo sudo=$(command -v sudo); "
           "[ $(id -u) = 0 ] || echo free=$(LC_ALL=C sudo -n -k sh -c \"echo yes\" 2>&1 | "
           "tail -n 1)",
           {}));
-  auto login = FactLines(said);
+  auto login = FactLines(output);
   if (login["uid"] == "0") return {};
   user_ = login["user"];
   if (login["sudo"].empty())
@@ -136,17 +136,17 @@ Result<std::string> RemoteMachine::Call(const std::vector<std::string>& call) co
 }
 
 Status RemoteMachine::Run(const std::vector<std::string>& call) {
-  SWARM_ASSIGN_OR_RETURN(const std::string said, Call(call));
-  for (const std::string& line : Split(said, '\n')) {
-    if (!line.empty() && shown_.insert(line).second) Say(line);
+  SWARM_ASSIGN_OR_RETURN(const std::string output, Call(call));
+  for (const std::string& line : Split(output, '\n')) {
+    if (!line.empty() && shown_lines_.insert(line).second) Say(line);
   }
   return {};
 }
 
 Status RemoteMachine::ReadFacts() {
   using Kind = MachineFacts::Kind;
-  SWARM_ASSIGN_OR_RETURN(const std::string said, Call({"facts", kUploadFolder}));
-  auto values = FactLines(said);
+  SWARM_ASSIGN_OR_RETURN(const std::string output, Call({"facts", kUploadFolder}));
+  auto values = FactLines(output);
   facts_ = {};
   if (values["system"] == "Linux x86_64") facts_.architecture = "amd64";
   if (values["system"] == "Linux aarch64") facts_.architecture = "arm64";
@@ -166,9 +166,9 @@ Status RemoteMachine::ReadFacts() {
   for (const std::string& text : Split(values["addresses"], ' ')) {
     if (const auto address = base::IpAddress::Parse(text)) facts_.addresses.push_back(*address);
   }
-  const std::size_t pem = said.find("-----BEGIN");
+  const std::size_t pem = output.find("-----BEGIN");
   if (pem == std::string::npos) return {};
-  const auto chain = pki::ParseCertificates(said.substr(pem) + "\n");
+  const auto chain = pki::ParseCertificates(output.substr(pem) + "\n");
   if (!chain.ok()) return Error("its node's certificate is damaged: " + chain.status().message());
   facts_.node_id = chain->front().subject().common_name;
   facts_.cluster_id = chain->front().subject().organization;
@@ -210,17 +210,17 @@ Status RemoteMachine::Upload(const std::map<std::string, std::string>& contents)
   return {};
 }
 
-std::string RemoteMachine::Clock() const {
+std::string RemoteMachine::UnixTimeText() const {
   return std::to_string(
       std::chrono::floor<std::chrono::seconds>(run_->environment.now().time_since_epoch()).count());
 }
 
 Status RemoteMachine::Install(const ReleaseFiles& files, const std::string& unlock_key) {
-  return Run({"install_release", files.packages ? "packages" : "archive", kUploadFolder, Clock(),
+  return Run({"install_release", files.packages ? "packages" : "archive", kUploadFolder, UnixTimeText(),
               unlock_key});
 }
 
-Status RemoteMachine::Start() { return Run({"start", Clock()}); }
+Status RemoteMachine::Start() { return Run({"start", UnixTimeText()}); }
 
 Status RemoteMachine::AllowUser() {
   if (user_.empty()) return {};
@@ -233,8 +233,8 @@ Status RemoteMachine::AllowUser() {
 
 PortProbe RemoteMachine::Probe(const std::string& address) const {
   const auto target = base::HostPort::Split(address);
-  const auto said = Call({"probe", target.host, target.port});
-  auto values = FactLines(said.ok() ? *said : "");
+  const auto output = Call({"probe", target.host, target.port});
+  auto values = FactLines(output.ok() ? *output : "");
   return {values.contains("closed"), values["from"]};
 }
 

@@ -84,7 +84,7 @@ class RemoteMachine {
   // The login shell reads `command`, so it must be valid in any shell.
   Result<std::string> Ssh(const std::string& command, Program program) const;
   Status BecomeRoot(std::string* password);
-  std::string Clock() const;
+  std::string UnixTimeText() const;
 
   Invocation* run_;
   std::string address_;
@@ -95,7 +95,7 @@ class RemoteMachine {
   std::string password_line_;
   MachineFacts facts_;
   // Warnings already shown. The installer and `swarmctl join` print the same warnings.
-  std::set<std::string> shown_;
+  std::set<std::string> shown_lines_;
 };
 
 }  // namespace swarm::ctl

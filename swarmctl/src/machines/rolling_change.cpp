@@ -36,7 +36,7 @@ std::vector<FlagSpec> RollingChangeFlags() {
 Status RollingChange::ReadCluster() {
   SWARM_ASSIGN_OR_RETURN(cluster_, TheCluster(run_.client));
   if (cluster_.root_ca().join_tokens().worker().empty())
-    return {Code::kPermissionDenied, "only the admin role may " + word_ + " the cluster"};
+    return {Code::kPermissionDenied, "only the admin role may " + verb_ + " the cluster"};
   SWARM_ASSIGN_OR_RETURN(addresses_, SavedMachines(run_.environment, cluster_.id()));
   return ReadNodes();
 }
@@ -44,7 +44,7 @@ Status RollingChange::ReadCluster() {
 Result<RemoteMachine*> RollingChange::MachineOf(const pb::Node& node, const std::string& password) {
   password_ = password;
   SWARM_RETURN_IF_ERROR(ReadCluster());
-  SWARM_RETURN_IF_ERROR(Reach(node));
+  SWARM_RETURN_IF_ERROR(LogInToNode(node));
   return &machines_.at(node.id());
 }
 
@@ -54,28 +54,28 @@ Status RollingChange::Apply() {
                                               "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
   if (!lock.unlock_key().empty()) unlock_key_ = pki::FormatUnlockKey(lock.unlock_key());
   for (const pb::Node& node : nodes_) {
-    if (node.has_manager_status() && due_.contains(node.id()))
+    if (node.has_manager_status() && pending_.contains(node.id()))
       SWARM_RETURN_IF_ERROR(machines_.at(node.id()).AllowUser());
   }
   SWARM_RETURN_IF_ERROR(SaveMachines(run_, cluster_.id(), addresses_));
   // An earlier run may have stopped because one of the already changed nodes did not come back.
-  for (const auto& [id, step] : current_) SWARM_RETURN_IF_ERROR(AwaitReturn(id));
+  for (const auto& [id, step] : up_to_date_) SWARM_RETURN_IF_ERROR(AwaitNodeReady(id));
   SWARM_RETURN_IF_ERROR(CheckChangedNodes());
-  if (due_.empty()) {
-    run_.out += word_ == "upgrade" ? "No node needs an upgrade.\n" : "No node needs a change.\n";
+  if (pending_.empty()) {
+    run_.out += verb_ == "upgrade" ? "No node needs an upgrade.\n" : "No node needs a change.\n";
     return {};
   }
   SWARM_RETURN_IF_ERROR(TakeBackup());
-  while (!due_.empty()) {
+  while (!pending_.empty()) {
     const Status status = ChangeNext();
     if (!status.ok())
       return {Code::kFailedPrecondition,
-              status.message() + "\nThe " + word_ +
+              status.message() + "\nThe " + verb_ +
                   " has stopped. When you run it again, it continues from here"};
   }
   run_.out += left_out_.empty()
-                  ? "The " + word_ + " is complete.\n"
-                  : "All nodes are " + word_ + "d, except " + Join(left_out_, ", ") + ".\n";
+                  ? "The " + verb_ + " is complete.\n"
+                  : "All nodes are " + verb_ + "d, except " + Join(left_out_, ", ") + ".\n";
   return {};
 }
 
@@ -133,7 +133,7 @@ std::vector<std::string> RollingChange::AddressesToTry(const pb::Node& node) con
   return all;
 }
 
-Status RollingChange::Reach(const pb::Node& node) {
+Status RollingChange::LogInToNode(const pb::Node& node) {
   Status last;
   for (const std::string& address : AddressesToTry(node)) {
     if (machines_.contains(node.id())) break;
@@ -154,13 +154,13 @@ Result<std::string> RollingChange::PlanNode(const pb::Node& node, const Planner&
   if (SwarmdVersionOf(node).empty() && !node.description().engine().engine_version().empty() &&
       !addresses_.contains(node.id()))
     return LeaveOut(node) + ": it reports no swarmd, as a Docker Engine does";
-  if (const Status reached = Reach(node); !reached.ok())
+  if (const Status reached = LogInToNode(node); !reached.ok())
     return Bad(reached.message() +
                "\nhint: if the node has another address, add it as an argument: ssh://USER@HOST");
   RemoteMachine& machine = machines_.at(node.id());
   SWARM_ASSIGN_OR_RETURN(const NodeStep step, planner(node, machine));
   if (!step.restart) {
-    current_[node.id()] = step;
+    up_to_date_[node.id()] = step;
     return step.text;
   }
   if (machine.facts().has_options)
@@ -171,8 +171,8 @@ Result<std::string> RollingChange::PlanNode(const pb::Node& node, const Planner&
     return Bad(
         "a restart would stop its tasks, because its configuration says `on_stop: leave`\n"
         "hint: drain it, and " +
-        word_ + " it by hand");
-  due_[node.id()] = step;
+        verb_ + " it by hand");
+  pending_[node.id()] = step;
   return step.text;
 }
 
@@ -188,7 +188,7 @@ Status RollingChange::Plan(const std::vector<std::string>& addresses, const Plan
   for (pb::Node& node : expected) {
     const auto line = skipped.contains(node.id()) ? LeaveOut(node) : PlanNode(node, planner);
     if (!line.ok()) {
-      return Bad(absl::StrCat("cannot ", word_, " ", plugin_list::NameOf(node),
+      return Bad(absl::StrCat("cannot ", verb_, " ", plugin_list::NameOf(node),
                               ", so no node was changed: ", line.status().message(),
                               "\nhint: --skip ", plugin_list::NameOf(node), " leaves it out"));
     }
@@ -197,14 +197,14 @@ Status RollingChange::Plan(const std::vector<std::string>& addresses, const Plan
                         (node.manager_status().leader() ? " (leader): " : role) + *line) +
                 "\n";
     run_.Flush();
-    if (due_.contains(node.id())) SWARM_RETURN_IF_ERROR(CheckMajorityWithout(node, expected));
+    if (pending_.contains(node.id())) SWARM_RETURN_IF_ERROR(CheckMajorityWithout(node, expected));
     // For the next quorum checks, count this manager as reachable: it will be back before the next
     // manager restarts.
     if (node.has_manager_status() && machines_.contains(node.id()) && !skipped.contains(node.id()))
       node.mutable_manager_status()->set_reachability(pb::RaftMemberStatus::REACHABLE);
   }
   const auto is_due_manager = [this](const pb::Node& node) {
-    return node.has_manager_status() && due_.contains(node.id());
+    return node.has_manager_status() && pending_.contains(node.id());
   };
   if (std::ranges::any_of(nodes_, is_due_manager) &&
       std::ranges::count_if(nodes_, &pb::Node::has_manager_status) < 3)
@@ -248,7 +248,7 @@ Status RollingChange::ReadRunningTasks(const std::string& node_id, std::set<std:
 }
 
 // The leader may not have noticed the restart yet, so ask the node itself first.
-Status RollingChange::AwaitReturn(const std::string& id) {
+Status RollingChange::AwaitNodeReady(const std::string& id) {
   RemoteMachine& machine = machines_.at(id);
   SWARM_ASSIGN_OR_RETURN(const pb::Node before, NodeWithId(id));
   SWARM_RETURN_IF_ERROR(
@@ -256,11 +256,11 @@ Status RollingChange::AwaitReturn(const std::string& id) {
   return Retry([&]() -> Status {
     SWARM_RETURN_IF_ERROR(ReadNodes());
     SWARM_ASSIGN_OR_RETURN(const pb::Node node, NodeWithId(id));
-    const bool votes = node.manager_status().reachability() == pb::RaftMemberStatus::REACHABLE;
+    const bool is_reachable = node.manager_status().reachability() == pb::RaftMemberStatus::REACHABLE;
     // A manager without an agent never becomes READY, so it is enough that it is reachable.
     const bool ready =
-        node.status().state() == pb::NodeStatus::READY || (votes && !node.has_description());
-    if (ready && votes == node.has_manager_status()) return {};
+        node.status().state() == pb::NodeStatus::READY || (is_reachable && !node.has_description());
+    if (ready && is_reachable == node.has_manager_status()) return {};
     return machine.Error(
         "the leader does not see it as ready\nhint: see `swarmctl node ls`, and the log of "
         "swarmd there");
@@ -270,8 +270,8 @@ Status RollingChange::AwaitReturn(const std::string& id) {
 Status RollingChange::CheckChangedNodes() {
   const auto check = [this]() -> Status {
     for (const pb::Node& node : nodes_) {
-      const auto step = current_.find(node.id());
-      if (step != current_.end() && step->second.check)
+      const auto step = up_to_date_.find(node.id());
+      if (step != up_to_date_.end() && step->second.check)
         SWARM_RETURN_IF_ERROR(step->second.check(node));
     }
     return {};
@@ -293,9 +293,9 @@ Status RollingChange::CheckChangedNodes() {
 Status RollingChange::ChangeNext() {
   // Choose from the current order, because the leader may have changed.
   const auto next = std::ranges::find_if(
-      nodes_, [this](const pb::Node& node) { return due_.contains(node.id()); });
-  const std::string id = next == nodes_.end() ? due_.begin()->first : next->id();
-  const NodeStep step = due_.extract(id).mapped();
+      nodes_, [this](const pb::Node& node) { return pending_.contains(node.id()); });
+  const std::string id = next == nodes_.end() ? pending_.begin()->first : next->id();
+  const NodeStep step = pending_.extract(id).mapped();
   RemoteMachine& machine = machines_.at(id);
   SWARM_RETURN_IF_ERROR(step.send());
   std::set<std::string> before;
@@ -308,11 +308,11 @@ Status RollingChange::ChangeNext() {
     return ReadRunningTasks(id, &before);
   }));
   SWARM_RETURN_IF_ERROR(step.restart(unlock_key));
-  SWARM_RETURN_IF_ERROR(AwaitReturn(id));
-  current_[id] = step;
+  SWARM_RETURN_IF_ERROR(AwaitNodeReady(id));
+  up_to_date_[id] = step;
   // A node needs some seconds to notice a fault. Wait that long after the first node only. Later
   // nodes are checked again after each further restart.
-  if (step.check && !std::exchange(has_watched_a_node_, true)) {
+  if (step.check && !std::exchange(has_waited_for_faults_, true)) {
     if (!run_.environment.pause(std::chrono::seconds(8))) return Bad("interrupted");
     SWARM_RETURN_IF_ERROR(Retry([this] { return ReadNodes(); }));
   }
@@ -322,7 +322,7 @@ Status RollingChange::ChangeNext() {
   for (const std::string& task : before) {
     if (!after.contains(task)) {
       return machine.Error(absl::StrCat(
-          "it is ", word_, "d, but its task ", run_.client.TaskName(task),
+          "it is ", verb_, "d, but its task ", run_.client.TaskName(task),
           " has stopped in the meantime\nhint: `swarmctl task inspect ", task, "` says why"));
     }
   }

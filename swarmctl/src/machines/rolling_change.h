@@ -32,14 +32,14 @@ class RollingChange {
   // A planner must not change anything. The RemoteMachine lives as long as this RollingChange.
   using Planner = std::function<Result<NodeStep>(const pb::Node&, RemoteMachine&)>;
 
-  // `word` is "upgrade" or "change", for messages.
-  RollingChange(Invocation& run, std::string word) : run_(run), word_(std::move(word)) {}
+  // `verb` is "upgrade" or "change", for messages.
+  RollingChange(Invocation& run, std::string verb) : run_(run), verb_(std::move(verb)) {}
 
   // Logs in to each node, and prints the plan. `addresses` are the ssh addresses from the command
   // line.
   Status Plan(const std::vector<std::string>& addresses, const Planner& planner);
   // Returns whether every node already has the change. Call it before Apply.
-  bool AllAreCurrent() const { return due_.empty() && !current_.empty(); }
+  bool AllAreCurrent() const { return pending_.empty() && !up_to_date_.empty(); }
   // Takes a backup, and carries the plan out. It does nothing with --dry-run.
   Status Apply();
 
@@ -53,17 +53,17 @@ class RollingChange {
   Result<pb::Node> NodeWithId(const std::string& id) const;
   Status LogIn(const std::string& address);
   std::vector<std::string> AddressesToTry(const pb::Node& node) const;
-  Status Reach(const pb::Node& node);
+  Status LogInToNode(const pb::Node& node);
   std::string LeaveOut(const pb::Node& node);
   Result<std::string> PlanNode(const pb::Node& node, const Planner& planner);
   Status TakeBackup();
   Status ReadRunningTasks(const std::string& node_id, std::set<std::string>* ids);
-  Status AwaitReturn(const std::string& id);
+  Status AwaitNodeReady(const std::string& id);
   Status CheckChangedNodes();
   Status ChangeNext();
 
   Invocation& run_;
-  const std::string word_;
+  const std::string verb_;
   pb::Cluster cluster_;
   std::vector<pb::Node> nodes_;  // in the order of their restarts
   std::vector<std::string> left_out_;
@@ -73,9 +73,9 @@ class RollingChange {
   // The next four maps are keyed by node ID.
   MachineAddresses addresses_;
   std::map<std::string, RemoteMachine> machines_;
-  std::map<std::string, NodeStep> due_;  // nodes that still need the change
-  std::map<std::string, NodeStep> current_;  // nodes that have the change
-  bool has_watched_a_node_ = false;
+  std::map<std::string, NodeStep> pending_;  // nodes that still need the change
+  std::map<std::string, NodeStep> up_to_date_;  // nodes that have the change
+  bool has_waited_for_faults_ = false;
 };
 
 }  // namespace swarm::ctl

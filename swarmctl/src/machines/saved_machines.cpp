@@ -9,7 +9,7 @@ namespace {
 
 // Drops removed nodes from the context's machines, and makes its list of managers match the nodes'
 // current roles.
-void FollowRoles(const pb::ListNodesResponse& found, SavedContext& context) {
+void UpdateContextFromNodes(const pb::ListNodesResponse& found, SavedContext& context) {
   std::vector<std::string> managers = context.managers;
   for (const auto& [id, address] : context.machines) std::erase(managers, address);
   MachineAddresses present;
@@ -49,7 +49,7 @@ Status SaveMachines(Invocation& run, const std::string& cluster_id, const Machin
     if (context.cluster_id != cluster_id) continue;
     any = true;
     for (const auto& [id, address] : added) context.machines[id] = address;
-    FollowRoles(nodes, context);
+    UpdateContextFromNodes(nodes, context);
   }
   // Only warn, because a CI job's contexts file may be read-only.
   const Status written = any ? WriteContexts(run.environment, contexts) : Status();

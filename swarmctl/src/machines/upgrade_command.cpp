@@ -20,19 +20,19 @@ class ClusterUpgrade {
   explicit ClusterUpgrade(Invocation& run) : run_(run), folder_(run), builds_(run) {}
 
   Status Run() {
-    SWARM_ASSIGN_OR_RETURN(given_, builds_.ReadFiles(run_.flags.Strings("plugin")));
+    SWARM_ASSIGN_OR_RETURN(given_builds_, builds_.ReadFiles(run_.flags.Strings("plugin")));
     RollingChange change(run_, "upgrade");
     SWARM_RETURN_IF_ERROR(
         change.Plan(run_.arguments, std::bind_front(&ClusterUpgrade::PlanNode, this)));
-    for (const PluginBuild* build : given_) {
-      if (!sent_.contains(build))
+    for (const PluginBuild* build : given_builds_) {
+      if (!used_builds_.contains(build))
         run_.Warn(build->origin +
                   " is ignored: no node that will be upgraded needs it for the new release");
     }
-    if (!refused_.empty()) {
+    if (!refused_plugins_.empty()) {
       return {Code::kFailedPrecondition,
               "the new release would refuse these plugins, so no node was changed: " +
-                  Join(std::vector(refused_.begin(), refused_.end()), ", ") +
+                  Join(std::vector(refused_plugins_.begin(), refused_plugins_.end()), ", ") +
                   "\nhint: build each with the new release's SDK, and add --plugin FILE"};
     }
     if (change.AllAreCurrent())
@@ -72,15 +72,15 @@ class ClusterUpgrade {
     for (const auto& entry : present.plugins) {
       const std::string& name = entry.first;
       const MachinePlugin& plugin = entry.second;
-      if (!plugin.IsUsersAndNeeded()) continue;
+      if (!plugin.IsUserPluginInUse()) continue;
       SWARM_ASSIGN_OR_RETURN(const std::string folder, builds_.FolderOfRelease(files));
-      const auto given = std::ranges::find_if(given_, [&](const PluginBuild* build) {
+      const auto given = std::ranges::find_if(given_builds_, [&](const PluginBuild* build) {
         return build->name == name && build->Fits(machine, folder);
       });
       // Send only builds for the new release. A build that the running release would load needs the
       // checks of `plugin install`.
-      if (given != given_.end() && folder != present.folder) {
-        sent_.insert(*given);
+      if (given != given_builds_.end() && folder != present.folder) {
+        used_builds_.insert(*given);
         changes[(*given)->path] = (*given)->bytes;
         *text += ", with the new build of " + name;
         continue;
@@ -90,7 +90,7 @@ class ClusterUpgrade {
         SWARM_ASSIGN_OR_RETURN(const PluginBuild* build, builds_.Fetch(machine, *plugin.own_file));
         if (build != nullptr && build->Fits(machine, folder)) continue;
       }
-      refused_.insert(name);
+      refused_plugins_.insert(name);
       *text += ", which would refuse the plugin " + name;
     }
     return changes;
@@ -99,9 +99,9 @@ class ClusterUpgrade {
   Invocation& run_;
   ReleaseFolder folder_;
   PluginBuilds builds_;
-  std::vector<const PluginBuild*> given_;
-  std::set<const PluginBuild*> sent_;
-  std::set<std::string> refused_;
+  std::vector<const PluginBuild*> given_builds_;
+  std::set<const PluginBuild*> used_builds_;
+  std::set<std::string> refused_plugins_;
 };
 
 Command ClusterUpgradeCommand() {

@@ -8,7 +8,7 @@
 namespace swarm::ctl {
 namespace {
 
-bool Votes(const pb::Node& node) {
+bool IsReachableRaftMember(const pb::Node& node) {
   return node.manager_status().reachability() == pb::RaftMemberStatus::REACHABLE;
 }
 
@@ -17,7 +17,7 @@ bool Votes(const pb::Node& node) {
 void SortForUpgrade(std::vector<pb::Node>& nodes) {
   std::ranges::stable_sort(nodes, {}, [](const pb::Node& node) {
     const bool up =
-        node.has_manager_status() ? Votes(node) : node.status().state() != pb::NodeStatus::DOWN;
+        node.has_manager_status() ? IsReachableRaftMember(node) : node.status().state() != pb::NodeStatus::DOWN;
     return std::tuple(up, node.has_manager_status(), node.manager_status().leader(),
                       node.description().hostname());
   });
@@ -29,9 +29,9 @@ Status CheckMajorityWithout(const pb::Node& node, const std::vector<pb::Node>& a
   for (const pb::Node& other : all) {
     if (!other.has_manager_status()) continue;
     ++managers;
-    if (!Votes(other)) missing.push_back(other.description().hostname());
+    if (!IsReachableRaftMember(other)) missing.push_back(other.description().hostname());
   }
-  if (!Votes(node) || missing.empty() || managers - missing.size() - 1 > managers / 2) return {};
+  if (!IsReachableRaftMember(node) || missing.empty() || managers - missing.size() - 1 > managers / 2) return {};
   return {Code::kFailedPrecondition,
           "the managers would lose their majority while " + node.description().hostname() +
               " restarts, because these are unreachable: " + Join(missing, ", ") +

@@ -105,11 +105,11 @@ Status AddAll(Client& client, const std::string& kind, Objects* out) {
 
 Result<Feed::News> Feed::Take() {
   News out;
-  if (!changes_ && !unsupported_) SWARM_RETURN_IF_ERROR(Begin(&out));
+  if (!changes_ && !watch_unsupported_) SWARM_RETURN_IF_ERROR(Begin(&out));
   if (changes_) {
     SWARM_RETURN_IF_ERROR(Listen(&out));
   } else if (options_.service_id.empty()) {
-    SWARM_RETURN_IF_ERROR(Compare(&out));
+    SWARM_RETURN_IF_ERROR(PollAndCompare(&out));
   }
   return out;
 }
@@ -128,12 +128,12 @@ Status Feed::Begin(News* out) {
   if (answers.Wait(kFirstMessageTimeout)) first = answers.Next();
   // Unavailable does not mean unsupported: another manager may answer soon.
   if (first.status().code() == Code::kUnavailable) return first.status();
-  unsupported_ = !first.ok() || !*first;
+  watch_unsupported_ = !first.ok() || !*first;
   out->anew = true;
-  if (unsupported_) return Status::Ok();
+  if (watch_unsupported_) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto message, (*first)->As<pb::WatchMessage>());
-  in_past_ = past;
-  Hear(*message, out);
+  replaying_ = past;
+  AddChanges(*message, out);
   if (options_.present) {
     SWARM_ASSIGN_OR_RETURN(Objects all, All());
     for (pb::Object& object : all) {
@@ -149,23 +149,23 @@ Status Feed::Begin(News* out) {
 
 Status Feed::Listen(News* out) {
   // Block until all past changes have been read, but do not wait for new changes.
-  while (in_past_ || changes_->Wait(Duration(0))) {
+  while (replaying_ || changes_->Wait(Duration(0))) {
     const auto next = changes_->Next();
     if (!next.ok() || !*next) {
       // The manager is stopping, or this client was too slow. The next Take starts a new stream.
       changes_.reset();
-      in_past_ = false;
+      replaying_ = false;
       return Status::Ok();
     }
     SWARM_ASSIGN_OR_RETURN(const auto message, (*next)->As<pb::WatchMessage>());
-    Hear(*message, out);
+    AddChanges(*message, out);
   }
   return Status::Ok();
 }
 
-void Feed::Hear(const pb::WatchMessage& message, News* out) {
+void Feed::AddChanges(const pb::WatchMessage& message, News* out) {
   if (message.events().empty()) {
-    in_past_ = false;
+    replaying_ = false;
     known_.clear();
   }
   for (const auto& event : message.events()) {
@@ -174,13 +174,13 @@ void Feed::Hear(const pb::WatchMessage& message, News* out) {
     if (event.action() != pb::WATCH_ACTION_REMOVE && meta.has_updated_at()) {
       change.at = ToWallTime(meta.updated_at());
     }
-    if (in_past_) Remember(&change);
+    if (replaying_) CompleteReplayedChange(&change);
   }
 }
 
 // Completes a replayed change from earlier changes. The manager's log does not have an object's
 // previous version, and has only the ID of a removed object.
-void Feed::Remember(Change* change) {
+void Feed::CompleteReplayedChange(Change* change) {
   pb::WatchMessage::Event& event = change->event;
   if (event.action() != pb::WATCH_ACTION_REMOVE) latest_ = std::max(latest_, change->at);
   change->at = latest_;
@@ -194,14 +194,14 @@ void Feed::Remember(Change* change) {
   known_.erase(before);
 }
 
-Status Feed::Compare(News* out) {
+Status Feed::PollAndCompare(News* out) {
   SWARM_ASSIGN_OR_RETURN(Objects all, All());
-  const bool silent = !has_begun_ && !options_.present;
+  const bool is_baseline = !has_begun_ && !options_.present;
   has_begun_ = true;
   std::map<std::string, pb::Object> now;
-  const auto tell = [&](pb::WatchActionKind action, const pb::Object& object,
+  const auto add_change = [&](pb::WatchActionKind action, const pb::Object& object,
                         const pb::Object* before) {
-    if (silent) return;
+    if (is_baseline) return;
     Change& change = out->changes.emplace_back(Change{{}, now_()});
     change.event.set_action(action);
     *change.event.mutable_object() = object;
@@ -211,14 +211,14 @@ Status Feed::Compare(News* out) {
     const std::string id = IdOf(object);
     const auto before = known_.find(id);
     if (before == known_.end()) {
-      tell(pb::WATCH_ACTION_CREATE, object, nullptr);
+      add_change(pb::WATCH_ACTION_CREATE, object, nullptr);
     } else if (MetaOf(object).version().index() != MetaOf(before->second).version().index()) {
-      tell(pb::WATCH_ACTION_UPDATE, object, &before->second);
+      add_change(pb::WATCH_ACTION_UPDATE, object, &before->second);
     }
     now[id] = std::move(object);
   }
   for (const auto& [id, object] : known_) {
-    if (!now.contains(id)) tell(pb::WATCH_ACTION_REMOVE, object, nullptr);
+    if (!now.contains(id)) add_change(pb::WATCH_ACTION_REMOVE, object, nullptr);
   }
   known_ = std::move(now);
   return Status::Ok();

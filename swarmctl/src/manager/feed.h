@@ -46,17 +46,17 @@ class Feed {
  private:
   Status Begin(News* out);
   Status Listen(News* out);
-  void Hear(const pb::WatchMessage& message, News* out);
-  void Remember(Change* change);
+  void AddChanges(const pb::WatchMessage& message, News* out);
+  void CompleteReplayedChange(Change* change);
   // Lists all objects, and compares them with the previous list.
-  Status Compare(News* out);
+  Status PollAndCompare(News* out);
   Result<std::vector<pb::Object>> All();
 
   Client& client_;
   const Options options_;
   const std::function<WallTime()> now_;
-  bool unsupported_ = false;  // the manager does not support Watch
-  bool in_past_ = false;
+  bool watch_unsupported_ = false;  // the manager does not support Watch
+  bool replaying_ = false;
   bool has_begun_ = false;
   std::optional<Answers> changes_;
   WallTime latest_;  // the latest time seen while replaying the past

@@ -90,7 +90,7 @@ SshSharing::SshSharing(const SshAddress& address)
   // agent must not get this login, and in another namespace the same address is another machine.
   std::error_code unknown;
   const std::string network = std::filesystem::read_symlink("/proc/self/ns/net", unknown);
-  stem_ = folder + "/" +
+  socket_prefix_ = folder + "/" +
           ShortDigest(configuration + EnvironmentVariable("SSH_AUTH_SOCK") + network, 24);
   ChooseOptions(configuration);
 }
@@ -103,8 +103,8 @@ void SshSharing::ChooseOptions(const std::string& configuration) {
   if (control_path_.empty()) {
     master = SshSetting(defaults, "controlmaster");
     if (master == "false" || SshSetting(defaults, "controlpath").empty()) return;
-    control_path_ = stem_;
-    options_ = {"-oControlMaster=" + master, "-oControlPath=" + stem_};
+    control_path_ = socket_prefix_;
+    options_ = {"-oControlMaster=" + master, "-oControlPath=" + socket_prefix_};
   }
   if (master != "auto") return;
   std::string persist = SshSetting(configuration, "controlpersist");
@@ -128,7 +128,7 @@ void SshSharing::Detach() const {
 }
 
 std::string SshSharing::ForwardedPath() const {
-  return persists_ ? stem_ + ShortDigest(target_, 12) + kForwardedSuffix : "";
+  return persists_ ? socket_prefix_ + ShortDigest(target_, 12) + kForwardedSuffix : "";
 }
 
 bool SshSharing::Forward() const {

@@ -182,34 +182,34 @@ bool Board::KnowsDisks() const {
 
 bool Board::Type(const std::string& keys) {
   for (std::string rest = keys; !rest.empty();) {
-    if (!TypeOne(TakeKey(rest))) return false;
+    if (!HandleKey(TakeKey(rest))) return false;
   }
   return true;
 }
 
 void Board::Switch(std::size_t view) {
   view_ = static_cast<View>(view % kViews);
-  sort_ = 0;
-  first_ = 0;
+  sort_column_ = 0;
+  first_row_ = 0;
   reversed_ = false;
 }
 
-bool Board::TypeOne(const std::string& key) {
+bool Board::HandleKey(const std::string& key) {
   const auto view = static_cast<std::size_t>(view_);
-  const auto up = [this](std::size_t rows) { first_ -= std::min(first_, rows); };
+  const auto up = [this](std::size_t rows) { first_row_ -= std::min(first_row_, rows); };
   if (key == "q" || key == "\x03") return false;
   if (key >= "1" && key <= "3") Switch(static_cast<std::size_t>(key[0] - '1'));
   if (key == "\t" || key == "\x1b[C") Switch(view + 1);
   if (key == "\x1b[Z" || key == "\x1b[D") Switch(view + kViews - 1);
-  if (key == "s") sort_ = (sort_ + 1) % Titles(view).size();
+  if (key == "s") sort_column_ = (sort_column_ + 1) % Titles(view).size();
   if (key == "r") reversed_ = !reversed_;
-  if (key == "a") all_ = !all_;
-  if (key == "j" || key == "\x1b[B" || key == "\x1bOB") ++first_;
+  if (key == "a") show_ended_ = !show_ended_;
+  if (key == "j" || key == "\x1b[B" || key == "\x1bOB") ++first_row_;
   if (key == "k" || key == "\x1b[A" || key == "\x1bOA") up(1);
-  if (key == " " || key == "\x1b[6~") first_ += page_;
-  if (key == "b" || key == "\x1b[5~") up(page_);
-  if (key == "g" || key == "\x1b[H") first_ = 0;
-  if (key == "G" || key == "\x1b[F") first_ = static_cast<std::size_t>(-1) / 2;
+  if (key == " " || key == "\x1b[6~") first_row_ += rows_per_page_;
+  if (key == "b" || key == "\x1b[5~") up(rows_per_page_);
+  if (key == "g" || key == "\x1b[H") first_row_ = 0;
+  if (key == "G" || key == "\x1b[F") first_row_ = static_cast<std::size_t>(-1) / 2;
   return true;
 }
 
@@ -284,7 +284,7 @@ std::vector<Board::Row> Board::TaskRows(WallTime now) {
   const auto reasons = ReasonsOf(tasks);
   std::vector<Row> out;
   for (const pb::Task* task : tasks) {
-    if (!all_ && task->desired_state() > pb::COMPLETE) continue;
+    if (!show_ended_ && task->desired_state() > pb::COMPLETE) continue;
     const auto node = nodes_.find(task->node_id());
     const std::string node_name =
         node == nodes_.end() ? task->node_id() : plugin_list::NameOf(node->second);
@@ -313,8 +313,8 @@ std::vector<Board::Row> Board::Rows(View view, WallTime now) {
                                                    : TaskRows(now);
   const bool current = view == view_;
   // The node view gains and loses columns, so the sort column may be gone.
-  if (current && sort_ >= Titles(static_cast<std::size_t>(view)).size()) sort_ = 0;
-  const std::size_t column = current ? sort_ : 0;
+  if (current && sort_column_ >= Titles(static_cast<std::size_t>(view)).size()) sort_column_ = 0;
+  const std::size_t column = current ? sort_column_ : 0;
   std::stable_sort(out.begin(), out.end(), [column](const Row& a, const Row& b) {
     return Precedes(a[column].order, b[column].order);
   });
@@ -352,12 +352,12 @@ std::vector<std::string> Board::ProblemLines(FullScreen::Size size, WallTime now
 
 std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
                                       const std::string& note) {
-  constexpr std::size_t kAround = 4;  // lines above and below the rows
+  constexpr std::size_t kHeaderAndFooterLines = 4;  // lines above and below the rows
   const std::vector<std::string> problems = ProblemLines(size, now);
   size.rows -= problems.size();
   const auto view = static_cast<std::size_t>(view_);
   const std::vector<Row> rows = Rows(view_, now);
-  page_ = std::max(size.rows, kAround + 1) - kAround;
+  rows_per_page_ = std::max(size.rows, kHeaderAndFooterLines + 1) - kHeaderAndFooterLines;
   // The column truncates the advice for a task that waits for a volume, so repeat the first such
   // task's message in full below the rows.
   std::vector<std::string> footer;
@@ -366,15 +366,15 @@ std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
   if (waiting != rows.end()) {
     WrapReason(OneLine(waiting->front().text + ": " + waiting->back().text),
                static_cast<int>(size.columns), &footer);
-    footer.resize(std::min(footer.size(), page_ - 1));
-    page_ -= footer.size();
+    footer.resize(std::min(footer.size(), rows_per_page_ - 1));
+    rows_per_page_ -= footer.size();
   }
-  first_ = std::min(first_, rows.size() - std::min(rows.size(), page_));
+  first_row_ = std::min(first_row_, rows.size() - std::min(rows.size(), rows_per_page_));
   std::vector<std::string> titles = Titles(view);
-  titles[sort_] += reversed_ ? " ^" : " v";
+  titles[sort_column_] += reversed_ ? " ^" : " v";
   Table table = ListTable();
   table.Header(titles);
-  for (std::size_t i = first_; i < std::min(rows.size(), first_ + page_); ++i) {
+  for (std::size_t i = first_row_; i < std::min(rows.size(), first_row_ + rows_per_page_); ++i) {
     std::vector<std::string> cells;
     for (const Cell& cell : rows[i]) cells.push_back(OneLine(cell.text));
     table.Row(cells);

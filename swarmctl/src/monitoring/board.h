@@ -63,7 +63,7 @@ class Board {
   // Puts the usage of an object before the last cell of its row.
   Row WithUsage(Row row, const std::string& id) const;
   std::vector<std::string> Titles(std::size_t view) const;
-  bool TypeOne(const std::string& key);
+  bool HandleKey(const std::string& key);
   void Switch(std::size_t view);
   std::vector<Row> Rows(View view, WallTime now);
   std::vector<Row> NodeRows();
@@ -89,11 +89,11 @@ class Board {
   std::map<std::string, ::swarmd::v1::NodeUsage> node_usage_;
 
   View view_ = View::kTasks;
-  std::size_t sort_ = 0;  // the index of the sort column
+  std::size_t sort_column_ = 0;  // the index of the sort column
   bool reversed_ = false;
-  bool all_ = false;       // whether ended tasks are shown too
-  std::size_t first_ = 0;  // the first row on the screen
-  std::size_t page_ = 1;   // the number of rows that fit on the screen
+  bool show_ended_ = false;       // whether ended tasks are shown too
+  std::size_t first_row_ = 0;  // the first row on the screen
+  std::size_t rows_per_page_ = 1;   // the number of rows that fit on the screen
 };
 
 }  // namespace swarm::ctl

@@ -20,11 +20,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kListenAgain = 50ms;
+constexpr Duration kEventWatchInterval = 50ms;
 // The poll interval for a manager that does not support Watch.
-constexpr Duration kAskAgain = 1s;
+constexpr Duration kEventPollInterval = 1s;
 // How long an unreachable manager is tolerated. It may be electing a leader, or restarting.
-constexpr Duration kMostSilence = 1min;
+constexpr Duration kMaxManagerOutage = 1min;
 
 struct Span {
   std::optional<WallTime> since;
@@ -49,7 +49,7 @@ Result<Span> SpanOf(Invocation& run) {
 }
 
 // The parsed --filter flags. Several values for one key are alternatives.
-class Choice {
+class EventFilter {
  public:
   Status Read(Invocation& run) {
     std::vector<FilterKey> keys;
@@ -139,17 +139,17 @@ std::string ShortLineOf(changes::Change change, WallTime at) {
                  (shown.empty() ? "" : " (" + PairText(shown, ", ") + ")"));
 }
 
-class Teller {
+class EventPrinter {
  public:
-  Teller(Invocation& run, Span span, Choice choice)
-      : run_(run), span_(span), choice_(std::move(choice)), format_(run.flags.String("format")) {}
+  EventPrinter(Invocation& run, Span span, EventFilter filter)
+      : run_(run), span_(span), filter_(std::move(filter)), format_(run.flags.String("format")) {}
 
   // Prints the change if it matches. Returns false once the time of --until has passed.
-  Result<bool> Tell(const Feed::Change& change) {
+  Result<bool> PrintIfMatching(const Feed::Change& change) {
     if (span_.until && change.at > *span_.until) return false;
     if (span_.since && change.at < *span_.since) return true;
     auto described = changes::Describe(change.event);
-    if (!described || !choice_.Fits(*described, run_.client)) return true;
+    if (!described || !filter_.Fits(*described, run_.client)) return true;
     if (auto& attributes = described->attributes; attributes.contains("nodeid")) {
       attributes["node"] = run_.client.NodeName(attributes.at("nodeid"));
     }
@@ -173,65 +173,65 @@ class Teller {
 
   Invocation& run_;
   const Span span_;
-  const Choice choice_;
+  const EventFilter filter_;
   const std::string format_;
 };
 
 // Tolerates an unreachable manager for a while, because it may come back.
-class Patience {
+class OutageTolerance {
  public:
-  explicit Patience(Invocation& run) : run_(run) {}
+  explicit OutageTolerance(Invocation& run) : run_(run) {}
 
-  Status Endure(const Status& error) {
-    if (error.code() != Code::kUnavailable || !heard_) return error;
+  Status TolerateError(const Status& error) {
+    if (error.code() != Code::kUnavailable || !has_answered_) return error;
     const SteadyTime now = run_.environment.steady();
-    if (!silent_since_) {
-      silent_since_ = now;
+    if (!unreachable_since_) {
+      unreachable_since_ = now;
       run_.err += "Warning: no manager answers; waiting for one\n";
     }
-    return now - *silent_since_ > kMostSilence ? error : Status::Ok();
+    return now - *unreachable_since_ > kMaxManagerOutage ? error : Status::Ok();
   }
   // Call after each successful poll. `anew` is Feed::News::anew.
   void Reset(bool anew) {
-    if (heard_ && anew) run_.err += "Warning: some events before this one may be missing\n";
-    heard_ = true;
-    silent_since_.reset();
+    if (has_answered_ && anew) run_.err += "Warning: some events before this one may be missing\n";
+    has_answered_ = true;
+    unreachable_since_.reset();
   }
 
  private:
   Invocation& run_;
-  bool heard_ = false;
-  std::optional<SteadyTime> silent_since_;
+  bool has_answered_ = false;
+  std::optional<SteadyTime> unreachable_since_;
 };
 
 Status Events(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("events"));
   SWARM_RETURN_IF_ERROR(ReadForm(run).status());
   SWARM_ASSIGN_OR_RETURN(const Span span, SpanOf(run));
-  Choice choice;
-  SWARM_RETURN_IF_ERROR(choice.Read(run));
+  EventFilter filter;
+  SWARM_RETURN_IF_ERROR(filter.Read(run));
   Feed feed(run.client,
             {{"node", "service", "task", "network", "secret", "config", "volume"},
              false,
              span.since.has_value()},
             run.environment.now);
-  Teller teller(run, span, std::move(choice));
-  Patience patience(run);
+  EventPrinter printer(run, span, std::move(filter));
+  OutageTolerance outage(run);
   for (;;) {
     const WallTime began = run.environment.now();
     const auto news = feed.Take();
     if (news.ok()) {
-      patience.Reset(news->anew);
+      outage.Reset(news->anew);
       for (const Feed::Change& change : news->changes) {
-        SWARM_ASSIGN_OR_RETURN(const bool more, teller.Tell(change));
+        SWARM_ASSIGN_OR_RETURN(const bool more, printer.PrintIfMatching(change));
         if (!more) return Status::Ok();
       }
     } else {
-      SWARM_RETURN_IF_ERROR(patience.Endure(news.status()));
+      SWARM_RETURN_IF_ERROR(outage.TolerateError(news.status()));
     }
-    if (teller.IsOver(began)) return Status::Ok();
+    if (printer.IsOver(began)) return Status::Ok();
     run.Flush();
-    if (!run.environment.pause(feed.listens() ? kListenAgain : kAskAgain)) return Status::Ok();
+    if (!run.environment.pause(feed.listens() ? kEventWatchInterval : kEventPollInterval)) return Status::Ok();
   }
 }
 

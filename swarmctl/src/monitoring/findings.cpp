@@ -22,13 +22,13 @@ using Manager = ListManagersResponse::Manager;
 using Answer = std::shared_ptr<Mailbox<Result<Payload>>>;
 
 // Longer than the two seconds that the leader allows a plugin's check, and than a usual election.
-constexpr Duration kFindingsPatience = std::chrono::seconds(3);
-constexpr Duration kManagersPatience = std::chrono::seconds(2);
+constexpr Duration kListProblemsTimeout = std::chrono::seconds(3);
+constexpr Duration kListManagersTimeout = std::chrono::seconds(2);
 
 std::optional<ListManagersResponse> ManagersKnownTo(Client& client) {
   const auto answer = client.Begin("/swarmd.v1.Problems/ListManagers",
                                    Payload::Of(swarmd::v1::ListManagersRequest()));
-  if (!answer.ok() || !(*answer)->Wait(kManagersPatience)) return std::nullopt;
+  if (!answer.ok() || !(*answer)->Wait(kListManagersTimeout)) return std::nullopt;
   const Result<Payload> payload = (*answer)->Take();
   if (!payload.ok()) return std::nullopt;
   const auto list = payload->As<ListManagersResponse>();
@@ -48,16 +48,16 @@ std::optional<ListManagersResponse> ManagersKnownToAny(Invocation& run) {
 
 void ExplainMissingLeader(const ListManagersResponse& list, ListedProblem* out) {
   std::vector<std::string> answering;
-  std::vector<std::string> silent;
+  std::vector<std::string> unreachable;
   const Manager* self = &list.managers(0);
-  const Manager* first_silent = nullptr;
+  const Manager* first_unreachable = nullptr;
   for (const Manager& manager : list.managers()) {
     if (manager.self()) self = &manager;
-    if (!manager.reachable() && first_silent == nullptr) first_silent = &manager;
-    (manager.reachable() ? answering : silent)
+    if (!manager.reachable() && first_unreachable == nullptr) first_unreachable = &manager;
+    (manager.reachable() ? answering : unreachable)
         .push_back(manager.name() + " (" + manager.address() + ")");
   }
-  const Manager* to_visit = self;
+  const Manager* run_on_manager = self;
   std::string text;
   std::string command = "journalctl --unit swarmd --priority warning --lines 20";
   if (!list.log_error().empty()) {
@@ -68,23 +68,23 @@ void ExplainMissingLeader(const ListManagersResponse& list, ListedProblem* out) 
                         ".\n"
                         "Only one manager at a time can change its address. Give a majority of the "
                         "managers their former addresses back.");
-  } else if (answering.size() > silent.size()) {
+  } else if (answering.size() > unreachable.size()) {
     text = "a majority of the managers is reachable, but the election has not finished.";
   } else {
     text =
         absl::StrCat("it needs ", (list.managers_size() / 2) + 1, " of its ", list.managers_size(),
-                     " managers.\n", self->name(), " cannot reach ", base::Join(silent, ", "),
+                     " managers.\n", self->name(), " cannot reach ", base::Join(unreachable, ", "),
                      ".\n"
                      "Start those managers, or open their port. Only if they are permanently lost, "
                      "run `swarmctl init --force-new-cluster` on ",
                      self->name(), ".");
-    to_visit = first_silent;
+    run_on_manager = first_unreachable;
     command = "systemctl restart swarmd";
   }
   out->set_text("The cluster has no leader: " + text +
                 "\nTasks keep running, but nothing can be changed.");
-  out->set_command(command + "   # on " + to_visit->name());
-  out->set_run_on(to_visit->node_id());
+  out->set_command(command + "   # on " + run_on_manager->name());
+  out->set_run_on(run_on_manager->node_id());
 }
 
 // If `managers` is empty, the answering manager is of an earlier release, and only `error`
@@ -125,7 +125,7 @@ Result<Findings> AskForFindings(Invocation& run) {
   };
   const Result<Answer> first = ask();
   if (!first.ok()) return FindingsIn(run, first.status());
-  if ((*first)->Wait(kFindingsPatience)) return FindingsIn(run, (*first)->Take());
+  if ((*first)->Wait(kListProblemsTimeout)) return FindingsIn(run, (*first)->Take());
 
   const auto managers = ManagersKnownTo(run.client);
   std::string slow = "the manager at " + run.flags.String("socket");
@@ -135,9 +135,9 @@ Result<Findings> AskForFindings(Invocation& run) {
     slow = "the leader " + leader->name();
   }
   // The first call may be stuck at a former leader that hangs, so make a second call.
-  const bool waits_on = run.client.timeout().has_value();
+  const bool has_user_timeout = run.client.timeout().has_value();
   if (const Result<Answer> second = managers ? ask() : first; second.ok() && !(*first)->Wait({})) {
-    if (waits_on || (*second)->Wait(managers ? kFindingsPatience : Duration()))
+    if (has_user_timeout || (*second)->Wait(managers ? kListProblemsTimeout : Duration()))
       return FindingsIn(run, (*second)->Take());
   }
   if ((*first)->Wait({})) return FindingsIn(run, (*first)->Take());

@@ -24,9 +24,9 @@ constexpr Duration kRedrawInterval = 500ms;
 constexpr Duration kPollInterval = 2s;
 // Polling a large cluster is expensive for the manager, so pause this many times as long as a poll
 // took.
-constexpr int kRestPerLook = 4;
+constexpr int kPauseToPollRatio = 4;
 // Usage figures are shown as unknown if the leader has not answered within this time.
-constexpr Duration kUsagePatience = 10s;
+constexpr Duration kUsageTimeout = 10s;
 // The interval is long because the leader has to read the services' tasks for each request.
 constexpr Duration kNoticesInterval = 10s;
 
@@ -55,29 +55,29 @@ class BoardSource {
   }
 
   Status Update() {
-    if (has_summaries_ && !samples_ && board_.tasks().size() > kMostFollowedTasks) Follow(true);
+    if (has_summaries_ && !uses_sample_ && board_.tasks().size() > kMostFollowedTasks) Follow(true);
     SWARM_ASSIGN_OR_RETURN(const Feed::News news, feed_->Take());
     board_.Apply(news);
-    if (!samples_) return Status::Ok();
-    if (!answer_ && (news.anew || run_.environment.steady() >= next_)) {
+    if (!uses_sample_) return Status::Ok();
+    if (!answer_ && (news.anew || run_.environment.steady() >= next_call_at_)) {
       SWARM_RETURN_IF_ERROR(AskForSummary());
     }
     // After a reset the board has no counts, so wait briefly for the summary.
-    const Duration patience = news.anew ? kRedrawInterval : Duration(0);
-    return answer_ && answer_->Wait(patience) ? TakeSummary() : failure_;
+    const Duration max_wait = news.anew ? kRedrawInterval : Duration(0);
+    return answer_ && answer_->Wait(max_wait) ? TakeSummary() : failure_;
   }
 
   bool listens() const { return feed_->listens(); }
-  bool samples() const { return samples_; }
+  bool uses_sample() const { return uses_sample_; }
 
  private:
   using SummaryRequest = ::swarmd::v1::GetTaskSummaryRequest;
   using Summary = ::swarmd::v1::GetTaskSummaryResponse;
 
-  void Follow(bool samples) {
-    samples_ = samples;
+  void Follow(bool uses_sample) {
+    uses_sample_ = uses_sample;
     Feed::Options options{{"node", "service"}, true, false};
-    if (!samples) options.kinds.emplace_back("task");
+    if (!uses_sample) options.kinds.emplace_back("task");
     feed_ = std::make_unique<Feed>(run_.client, std::move(options), run_.environment.now);
   }
 
@@ -88,7 +88,7 @@ class BoardSource {
     request.set_nodes(true);
     request.set_verdicts(true);
     request.set_sample_size(kSampleSize);
-    next_ = run_.environment.steady() + kPollInterval;
+    next_call_at_ = run_.environment.steady() + kPollInterval;
     SWARM_ASSIGN_OR_RETURN(answer_,
                            run_.client.Begin(kGetTaskSummary, Payload::Of(std::move(request))));
     return Status::Ok();
@@ -113,10 +113,10 @@ class BoardSource {
   Board& board_;
   std::unique_ptr<Feed> feed_;
   bool has_summaries_ = false;
-  bool samples_ = false;
+  bool uses_sample_ = false;
   std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
   Status failure_;                                    // of the last call
-  SteadyTime next_ = SteadyTime::min();
+  SteadyTime next_call_at_ = SteadyTime::min();
 };
 
 // Gives the board the newest usage, as often as nodes report it. It does not block, because the
@@ -126,12 +126,12 @@ class UsagePoller {
   UsagePoller(Invocation& run, Board& board, const BoardSource& source)
       : run_(run), board_(board), source_(source) {}
 
-  void Poll(Duration patience) {
+  void Poll(Duration max_wait) {
     const SteadyTime now = run_.environment.steady();
-    if (!answer_ && now >= next_) Ask(now);
+    if (!answer_ && now >= next_call_at_) Ask(now);
     if (!answer_) return;
-    if (!answer_->Wait(patience)) {
-      if (now - asked_ > kUsagePatience) Show(nullptr);
+    if (!answer_->Wait(max_wait)) {
+      if (now - asked_at_ > kUsageTimeout) Show(nullptr);
       return;
     }
     const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
@@ -145,12 +145,12 @@ class UsagePoller {
     ::swarmd::v1::GetUsageRequest all;
     all.set_nodes(true);
     all.set_services(true);
-    if (source_.samples()) {
+    if (source_.uses_sample()) {
       for (const auto& [id, task] : board_.tasks()) all.add_task_ids(id);
     }
-    all.set_tasks(!source_.samples() || !all.task_ids().empty());
-    asked_ = now;
-    next_ = now + kPollInterval;
+    all.set_tasks(!source_.uses_sample() || !all.task_ids().empty());
+    asked_at_ = now;
+    next_call_at_ = now + kPollInterval;
     const auto begun = run_.client.Begin(kGetUsage, Payload::Of(std::move(all)));
     if (begun.ok()) answer_ = *begun;
   }
@@ -158,22 +158,22 @@ class UsagePoller {
   // If `usage` is null, all figures are shown as unknown.
   void Show(const ::swarmd::v1::GetUsageResponse* usage) {
     if (usage == nullptr) {
-      if (shown_) board_.SetUsage({});
+      if (has_shown_usage_) board_.SetUsage({});
       return;
     }
     board_.SetUsage(*usage);
-    shown_ = true;
+    has_shown_usage_ = true;
     const std::chrono::milliseconds interval(usage->interval_milliseconds());
-    next_ = asked_ + std::max<Duration>(interval / 2, kPollInterval);
+    next_call_at_ = asked_at_ + std::max<Duration>(interval / 2, kPollInterval);
   }
 
   Invocation& run_;
   Board& board_;
   const BoardSource& source_;
   std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
-  SteadyTime asked_;
-  SteadyTime next_ = SteadyTime::min();
-  bool shown_ = false;
+  SteadyTime asked_at_;
+  SteadyTime next_call_at_ = SteadyTime::min();
+  bool has_shown_usage_ = false;
 };
 
 // Repeats a call at an interval, without blocking.
@@ -185,15 +185,15 @@ class RepeatedCall {
 
   // Returns the response once it has arrived, else nullopt. The response is empty if the call fails
   // or `request` returns nullopt.
-  std::optional<Response> Poll(Duration patience, Function<std::optional<Payload>()> request) {
-    if (!answer_ && run_.environment.steady() >= next_) {
-      next_ = run_.environment.steady() + interval_;
+  std::optional<Response> Poll(Duration max_wait, Function<std::optional<Payload>()> request) {
+    if (!answer_ && run_.environment.steady() >= next_call_at_) {
+      next_call_at_ = run_.environment.steady() + interval_;
       std::optional<Payload> payload = request();
       if (!payload) return Response();
       const auto begun = run_.client.Begin(method_, *std::move(payload));
       if (begun.ok()) answer_ = *begun;
     }
-    if (!answer_ || !answer_->Wait(patience)) return std::nullopt;
+    if (!answer_ || !answer_->Wait(max_wait)) return std::nullopt;
     const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
     if (!reply.ok()) return Response();
     const auto response = reply->As<Response>();
@@ -205,13 +205,13 @@ class RepeatedCall {
   const std::string method_;
   const Duration interval_;
   std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
-  SteadyTime next_ = SteadyTime::min();
+  SteadyTime next_call_at_ = SteadyTime::min();
 };
 
 // Gives the board the notices that make a service degraded.
 void PollNotices(RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse>& call, Board& board,
-                 Duration patience) {
-  const auto notices = call.Poll(patience, [&board]() -> std::optional<Payload> {
+                 Duration max_wait) {
+  const auto notices = call.Poll(max_wait, [&board]() -> std::optional<Payload> {
     ::swarmd::v1::ListVolumeNoticesRequest request;
     for (const auto& [id, service] : board.services()) {
       if (MountsLocalVolume(service.spec().task())) request.add_service_ids(id);
@@ -224,9 +224,9 @@ void PollNotices(RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse>& call, Bo
 }
 
 void PollProblems(RepeatedCall<::swarmd::v1::ListProblemsResponse>& call, Board& board,
-                  Duration patience) {
+                  Duration max_wait) {
   const auto list = call.Poll(
-      patience, [] { return std::optional(Payload::Of(::swarmd::v1::ListProblemsRequest())); });
+      max_wait, [] { return std::optional(Payload::Of(::swarmd::v1::ListProblemsRequest())); });
   if (list) board.SetProblems(*list);
 }
 
@@ -238,7 +238,7 @@ Status Top(Invocation& run) {
   SteadyTime began = steady();
   SWARM_RETURN_IF_ERROR(source.Begin());
   UsagePoller usage(run, board, source);
-  usage.Poll(kUsagePatience);
+  usage.Poll(kUsageTimeout);
   RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse> notices(
       run, LocalVolumesMethod("ListVolumeNotices"), kNoticesInterval);
   PollNotices(notices, board, kPollInterval);
@@ -249,11 +249,11 @@ Status Top(Invocation& run) {
   }
   RepeatedCall<::swarmd::v1::ListProblemsResponse> problems(run, kListProblems, kPollInterval);
   PollProblems(problems, board, kPollInterval);
-  const auto rest = [&] {
+  const auto poll_pause = [&] {
     return std::max<Duration>(source.listens() ? kRedrawInterval : kPollInterval,
-                              (steady() - began) * kRestPerLook);
+                              (steady() - began) * kPauseToPollRatio);
   };
-  SteadyTime next = steady() + rest();
+  SteadyTime next = steady() + poll_pause();
   std::string note;
   for (;;) {
     screen->Draw(board.Lines(screen->size(), run.environment.now(), note));
@@ -271,7 +271,7 @@ Status Top(Invocation& run) {
     }
     // The last known state stays on the screen.
     note = updated.ok() ? "" : "no manager answers; showing the last known state";
-    next = steady() + rest();
+    next = steady() + poll_pause();
   }
 }
 

@@ -27,7 +27,7 @@ std::string StateOf(const pb::Resource& engine) {
   return state.empty() ? "pending" : state;
 }
 
-std::string Plain(const std::string& address) {
+std::string EngineAddressWithScheme(const std::string& address) {
   return address.find("://") == address.npos ? "tcp://" + address : address;
 }
 
@@ -46,7 +46,7 @@ Result<pb::ListResourcesResponse> Engines(Client& client) {
 Result<pb::Resource> FindEngine(Invocation& run, const std::string& address) {
   SWARM_ASSIGN_OR_RETURN(const auto all, Engines(run.client));
   for (const pb::Resource& engine : all.resources()) {
-    if (engine.annotations().name() == Plain(address)) return engine;
+    if (engine.annotations().name() == EngineAddressWithScheme(address)) return engine;
   }
   return Status(Code::kNotFound,
                 "engine " + address + " not found; `swarmctl engine ls` lists the engines");
@@ -74,14 +74,14 @@ Status Add(Invocation& run) {
   for (const std::string& address : run.arguments) {
     pb::CreateResourceRequest request;
     request.set_kind(kKind);
-    request.mutable_annotations()->set_name(Plain(address));
+    request.mutable_annotations()->set_name(EngineAddressWithScheme(address));
     if (!hosts.empty()) (*request.mutable_annotations()->mutable_labels())["hosts"] = hosts;
     const auto made = run.client.Call<pb::CreateResourceResponse>("CreateResource", request);
     if (made.status().code() == Code::kAlreadyExists) {
       return {Code::kAlreadyExists, "engine " + address + " exists already"};
     }
     SWARM_RETURN_IF_ERROR(made.status());
-    run.out += Plain(address) + "\n";
+    run.out += EngineAddressWithScheme(address) + "\n";
   }
   return Status::Ok();
 }

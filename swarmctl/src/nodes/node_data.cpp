@@ -43,8 +43,8 @@ bool IsSlotVolumeWithoutData(const LocalVolume& copy) {
 // Returns whether this copy holds the data of a task that could run on other nodes.
 bool HoldsDataOfSlot(const LocalVolume& copy) {
   const swarmd::v1::FolderProbe& probe = copy.volume().probe();
-  const bool is_free = copy.volume().kind() == NodeVolume::FOLDER && probe.shared();
-  return copy.state() != LocalVolume::SET_ASIDE && !is_free &&
+  const bool is_shared_folder = copy.volume().kind() == NodeVolume::FOLDER && probe.shared();
+  return copy.state() != LocalVolume::SET_ASIDE && !is_shared_folder &&
          std::ranges::any_of(copy.claims(), [&copy](const LocalVolume::Claim& claim) {
            return std::ranges::count(copy.services(), claim.service()) > 0 &&
                   std::ranges::any_of(claim.slots(), [](std::uint64_t slot) { return slot != 0; });
@@ -57,7 +57,7 @@ bool WasLeftBehind(const LocalVolume& copy) {
   });
 }
 
-bool GoesAlongWithDrain(const LocalVolume& copy) {
+bool ShouldMoveOnDrain(const LocalVolume& copy) {
   return copy.state() != LocalVolume::SET_ASIDE && copy.immovable().empty() &&
          (!copy.claims().empty() || !copy.services().empty());
 }
@@ -124,7 +124,7 @@ Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std:
                                                         : copy.immovable()));
   }
   for (const LocalVolume& copy : copies) {
-    if (!GoesAlongWithDrain(copy) || !tried->insert(copy.volume().name()).second) continue;
+    if (!ShouldMoveOnDrain(copy) || !tried->insert(copy.volume().name()).second) continue;
     swarmd::v1::MoveLocalVolumeRequest request;
     request.set_name(copy.volume().name());
     request.set_node_id(node.id());

@@ -28,7 +28,7 @@
 namespace swarm::ctl {
 namespace {
 
-constexpr int kSilentLooks = 10;
+constexpr int kPollsBeforeWaitingMessage = 10;
 // Longer than the leader takes to notice that a node is down.
 constexpr Duration kDownNoticedWithin = std::chrono::seconds(30);
 
@@ -65,11 +65,11 @@ class Retirement {
   }
 
   // Polls the node until `step` returns true. The leader may change meanwhile.
-  Status Until(const std::string& progress, const std::function<Result<bool>()>& step) {
+  Status PollUntil(const std::string& progress, const std::function<Result<bool>()>& step) {
     Pacer pacer(run_, "node");
     pacer.Describe(name_, progress);
-    for (int looks = 1;; ++looks) {
-      if (looks == kSilentLooks) {
+    for (int polls = 1;; ++polls) {
+      if (polls == kPollsBeforeWaitingMessage) {
         run_.err += Escaped(name_ + ": waiting, because " + progress) + "\n";
         run_.Flush();
       }
@@ -115,7 +115,7 @@ class Retirement {
   // node that has just died still counts as up.
   Status AwaitKnownState() {
     const SteadyTime end = run_.environment.steady() + kDownNoticedWithin;
-    return Until("the leader does not know yet whether it is up", [&]() -> Result<bool> {
+    return PollUntil("the leader does not know yet whether it is up", [&]() -> Result<bool> {
       // A node without a description has never reported.
       if (!is_up())
         return node_.status().state() == pb::NodeStatus::DOWN || !node_.has_description();
@@ -169,18 +169,18 @@ class Retirement {
   Status ReadData() {
     SWARM_ASSIGN_OR_RETURN(data_, FindDataToRetire(run_.client, node_));
     if (run_.flags.Bool("leave-data")) return {};
-    const std::string other_way = ". To retire the node without that data, add --leave-data";
+    const std::string leave_data_hint = ". To retire the node without that data, add --leave-data";
     if (!data_.doubts.empty()) {
       return RetirementRefused(
           absl::StrCat("cannot tell which data is on node ", name_, ": ", data_.doubts.front(),
-                       "\nhint: try again, or copy its data yourself", other_way));
+                       "\nhint: try again, or copy its data yourself", leave_data_hint));
     }
     if (machine_answers_ && !data_.backed_up.empty()) {
       return RetirementRefused(
           "node " + name_ +
           " is down, but its machine answers, and may have newer data than the backups\nhint: "
           "start swarmd there, so that its volumes can move" +
-          other_way);
+          leave_data_hint);
     }
     if (data_.only_copies.empty()) return {};
     NameDataLeft(run_, "No other node has this data:", data_.only_copies);
@@ -188,12 +188,12 @@ class Retirement {
       return RetirementRefused("node " + name_ +
                                " is down, and has the only copy of data without a backup\nhint: "
                                "start the node, so that its volumes can move" +
-                               other_way);
+                               leave_data_hint);
     }
     const LocalVolume& first = data_.only_copies.front();
     return RetirementRefused(absl::StrCat(first.volume().name(), " cannot move from node ", name_,
                                           ": ", first.immovable(),
-                                          "\nhint: copy the data elsewhere first", other_way));
+                                          "\nhint: copy the data elsewhere first", leave_data_hint));
   }
 
   // A new machine may have the node's address by now, so only the certificate identifies the node.
@@ -311,7 +311,7 @@ class Retirement {
   }
 
   Status Drain() {
-    SWARM_RETURN_IF_ERROR(Until("it is not drained yet", [this]() -> Result<bool> {
+    SWARM_RETURN_IF_ERROR(PollUntil("it is not drained yet", [this]() -> Result<bool> {
       if (node_.spec().availability() == pb::NodeSpec::DRAIN) return true;
       pb::NodeSpec spec = node_.spec();
       spec.set_availability(pb::NodeSpec::DRAIN);
@@ -324,7 +324,7 @@ class Retirement {
 
   Status Demote() {
     bool was_manager = false;
-    SWARM_RETURN_IF_ERROR(Until("it is still a manager", [&]() -> Result<bool> {
+    SWARM_RETURN_IF_ERROR(PollUntil("it is still a manager", [&]() -> Result<bool> {
       if (!node_.has_manager_status()) return true;
       was_manager = true;
       if (node_.spec().desired_role() == pb::WORKER) return false;
@@ -341,7 +341,7 @@ class Retirement {
     pb::RemoveNodeRequest request;
     request.set_node_id(node_.id());
     request.set_force(force);
-    const Status status = Until("it is not removed yet", [&]() -> Result<bool> {
+    const Status status = PollUntil("it is not removed yet", [&]() -> Result<bool> {
       SWARM_RETURN_IF_ERROR(
           run_.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status());
       return true;

@@ -37,18 +37,18 @@ void OnSignal(int number) {
 class Terminal final : public FullScreen {
  public:
   Terminal() {
-    tcgetattr(STDIN_FILENO, &before_);
+    tcgetattr(STDIN_FILENO, &saved_termios_);
     for (std::size_t i = 0; i < kSignals.size(); ++i) {
       struct sigaction action{};
       action.sa_handler = OnSignal;
-      sigaction(kSignals[i], &action, &actions_[i]);
+      sigaction(kSignals[i], &action, &saved_actions_[i]);
     }
     Enter();
   }
   ~Terminal() override {
     Leave();
     for (std::size_t i = 0; i < kSignals.size(); ++i) {
-      sigaction(kSignals[i], &actions_[i], nullptr);
+      sigaction(kSignals[i], &saved_actions_[i], nullptr);
     }
   }
 
@@ -64,10 +64,10 @@ class Terminal final : public FullScreen {
   void Draw(const std::vector<std::string>& lines) override {
     std::string out;
     for (std::size_t i = 0; i < lines.size(); ++i) {
-      if (i < shown_.size() && shown_[i] == lines[i]) continue;
+      if (i < drawn_lines_.size() && drawn_lines_[i] == lines[i]) continue;
       out += "\x1b[" + std::to_string(i + 1) + ";1H" + lines[i] + "\x1b[K";
     }
-    shown_ = lines;
+    drawn_lines_ = lines;
     (void)base::WriteAll(STDOUT_FILENO, out);
   }
 
@@ -97,27 +97,27 @@ class Terminal final : public FullScreen {
 
  private:
   void Enter() {
-    termios raw = before_;
+    termios raw = saved_termios_;
     raw.c_iflag &= ~static_cast<tcflag_t>(IXON | ICRNL);
     raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO | ISIG | IEXTEN);
     raw.c_cc[VMIN] = 1;
     raw.c_cc[VTIME] = 0;
     tcsetattr(STDIN_FILENO, TCSAFLUSH, &raw);
     (void)base::WriteAll(STDOUT_FILENO, kEnter);
-    shown_.clear();
+    drawn_lines_.clear();
   }
   void Leave() {
     (void)base::WriteAll(STDOUT_FILENO, kLeave);
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &saved_termios_);
   }
   void Clear() {
-    shown_.clear();
+    drawn_lines_.clear();
     (void)base::WriteAll(STDOUT_FILENO, "\x1b[2J");
   }
 
-  termios before_{};
-  std::array<struct sigaction, kSignals.size()> actions_{};
-  std::vector<std::string> shown_;
+  termios saved_termios_{};
+  std::array<struct sigaction, kSignals.size()> saved_actions_{};
+  std::vector<std::string> drawn_lines_;
 };
 
 }  // namespace

@@ -14,14 +14,14 @@ namespace {
 namespace api = ::swarmd::v1;
 namespace pb = ::docker::swarmkit::v1;
 
-Status NoPrograms() {
+Status NoExternalPluginsError() {
   return {Code::kFailedPrecondition,
           "this node has no plugin that runs as a separate process ({use: external} in "
           "plugins.executor)\n"
           "hint: `swarmd plugins` lists the other plugins, which restart only with swarmd"};
 }
 
-void ShowPrograms(Invocation& run, Form form, const api::ListPluginsResponse& found) {
+void ShowExternalPlugins(Invocation& run, Form form, const api::ListPluginsResponse& found) {
   // The list functions need an ID, so the plugin's name serves as its ID.
   struct Row {
     const api::Plugin* plugin;
@@ -70,7 +70,7 @@ Status ListPlugins(Invocation& run) {
 
   auto programs = run.client.CallService<api::ListPluginsResponse>("/swarmd.v1.Plugins/ListPlugins",
                                                                    api::ListPluginsRequest());
-  if (programs.status().code() == Code::kUnimplemented) programs = NoPrograms();
+  if (programs.status().code() == Code::kUnimplemented) programs = NoExternalPluginsError();
   if (!programs.ok()) {
     if (form != Form::kText || programs.status().code() != Code::kFailedPrecondition) {
       return programs.status();
@@ -81,7 +81,7 @@ Status ListPlugins(Invocation& run) {
         programs.status().code(),
         programs.status().message() + "\nThe cluster's plugins are unknown: " + shown.message()};
   }
-  ShowPrograms(run, form, *programs);
+  ShowExternalPlugins(run, form, *programs);
   if (form != Form::kText) return Status::Ok();
   // Show the cluster's plugins only on a terminal. Scripts may parse the table to its end, and must
   // not wait for a leader.
@@ -117,7 +117,7 @@ Command PluginCommands() {
                   "executors. If the node has\n"
                   "external executors and the output is a pipe, only their table is printed."}},
                 nullptr};
-  group.described = {[](auto&&...) { return NoPrograms(); }, "plugin name missing"};
+  group.described = {[](auto&&...) { return NoExternalPluginsError(); }, "plugin name missing"};
   return group;
 }
 

@@ -13,14 +13,14 @@ namespace {
 
 // Returns whether swarmd itself owns this kind of record. Such records, for example grants and
 // volumes, have their own commands, which check what a removal would break.
-bool IsKindOfProduct(const std::string& kind) {
+bool IsBuiltInRecordKind(const std::string& kind) {
   return kind.starts_with("swarmd.") || kind.starts_with("swarm.") || kind.starts_with("swarm-") ||
          kind == "image" || kind == "engine";
 }
 
 // Reads the records of all kinds if `kind` is empty.
 Result<pb::ListResourcesResponse> ReadPluginRecords(Invocation& run, const std::string& kind) {
-  if (IsKindOfProduct(kind))
+  if (IsBuiltInRecordKind(kind))
     return Status(Code::kFailedPrecondition,
                   "records of the kind " + kind + " belong to swarmd itself");
   pb::ListResourcesRequest request;
@@ -29,7 +29,7 @@ Result<pb::ListResourcesResponse> ReadPluginRecords(Invocation& run, const std::
                          run.client.Call<pb::ListResourcesResponse>("ListResources", request));
   pb::ListResourcesResponse out;
   for (pb::Resource& record : *found.mutable_resources()) {
-    if (!IsKindOfProduct(record.kind())) *out.add_resources() = std::move(record);
+    if (!IsBuiltInRecordKind(record.kind())) *out.add_resources() = std::move(record);
   }
   SortByName(out.mutable_resources(), [](const pb::Resource& record) {
     return record.kind() + " " + record.annotations().name();

@@ -34,7 +34,7 @@ class Copy {
     if (source != "-") {
       SWARM_ASSIGN_OR_RETURN(from, StatLocal(source, run_.flags.Bool("follow-link")));
       if (from.kind == PathKind::kAbsent) return {Code::kNotFound, source + " does not exist"};
-      if (from.kind == PathKind::kOther) return NoFile(source);
+      if (from.kind == PathKind::kOther) return NotFileOrFolderError(source);
       SWARM_ASSIGN_OR_RETURN(plan,
                              PlanCopy(source, from.kind == PathKind::kFolder, to.path, to.kind));
     } else if (to.kind != PathKind::kFolder) {
@@ -61,7 +61,7 @@ class Copy {
       return {Code::kNotFound, source + " does not exist in task " + task_id_};
     }
     if (destination == "-") return DownloadArchive(from.path);
-    if (from.kind == PathKind::kOther) return NoFile(source);
+    if (from.kind == PathKind::kOther) return NotFileOrFolderError(source);
     // Refuse a link as the destination. An earlier copy from a task may have created it, so the
     // task could choose which local file is overwritten.
     if (std::error_code ignored; std::filesystem::is_symlink(destination, ignored)) {
@@ -100,7 +100,7 @@ class Copy {
   }
 
  private:
-  static Status NoFile(const std::string& path) {
+  static Status NotFileOrFolderError(const std::string& path) {
     return {Code::kFailedPrecondition,
             "cannot copy " + path + ": it is neither a file nor a folder"};
   }

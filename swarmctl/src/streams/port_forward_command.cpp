@@ -87,22 +87,22 @@ class ForwardedConnection {
 
  private:
   void Run() {
-    std::atomic<bool> broken_here = false;
+    std::atomic<bool> failed_locally = false;
     const auto send = [&] {
       Status status = call_->SendFrom(socket_.get());
-      if (!status.ok()) broken_here = true;
+      if (!status.ok()) failed_locally = true;
       return status;
     };
     const Status status = call_->Exchange(send, [&](const StreamResponse& response) {
       if (!base::WriteAll(socket_.get(), response.data())) {
-        broken_here = true;
+        failed_locally = true;
         return SystemError("cannot write to the connection");
       }
       if (response.end_of_output()) shutdown(socket_.get(), SHUT_WR);
       return Status::Ok();
     });
     if (status.ok()) return;
-    if (!broken_here) outcome_ = status;
+    if (!failed_locally) outcome_ = status;
     // A reset tells the local program that what it has received is not complete.
     const linger reset{1, 0};
     setsockopt(socket_.get(), SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
@@ -133,7 +133,7 @@ class PortForwarder {
       if (left == Duration::zero()) return {Code::kDeadlineExceeded, "timed out"};
       poll(waits.data(), waits.size(),
            static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
-      if (waits[0].revents != 0) SWARM_RETURN_IF_ERROR(Collect());
+      if (waits[0].revents != 0) SWARM_RETURN_IF_ERROR(ReapEndedConnections());
       for (std::size_t i = 1; i < waits.size(); ++i) {
         if (waits[i].revents != 0) SWARM_RETURN_IF_ERROR(Accept(listeners_[i - 1]));
       }
@@ -144,8 +144,8 @@ class PortForwarder {
   Status Accept(const PortListener& listener) {
     base::Fd socket(accept4(listener.socket.get(), nullptr, nullptr, SOCK_CLOEXEC));
     if (!socket) {
-      const bool passing = errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
-      return passing ? Status::Ok()
+      const bool is_temporary = errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
+      return is_temporary ? Status::Ok()
                      : SystemError("cannot accept a connection on " + listener.address);
     }
     const int on = 1;
@@ -159,7 +159,7 @@ class PortForwarder {
   }
 
   // Drops the connections that have ended. Returns an error if the next connection would fail too.
-  Status Collect() {
+  Status ReapEndedConnections() {
     eventfd_t count = 0;
     eventfd_read(ended_.get(), &count);
     for (auto next = connections_.begin(); next != connections_.end();) {

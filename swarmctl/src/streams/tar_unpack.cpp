@@ -29,14 +29,14 @@ class Unpacker {
     if (!root_) return SystemError("cannot copy into " + plan_.folder);
     archive_read_support_format_tar(tar_.get());
     if (archive_read_open(tar_.get(), this, nullptr, OnRead, nullptr) != ARCHIVE_OK) {
-      return Broken();
+      return ArchiveError();
     }
     for (;;) {
       archive_entry* entry = nullptr;
       const int result = archive_read_next_header(tar_.get(), &entry);
       if (result == ARCHIVE_EOF) return Status::Ok();
       // libarchive warns of names that the locale cannot show, but still returns their bytes.
-      if (result != ARCHIVE_OK && result != ARCHIVE_WARN) return Broken();
+      if (result != ARCHIVE_OK && result != ARCHIVE_WARN) return ArchiveError();
       SWARM_RETURN_IF_ERROR(Unpack(entry));
     }
   }
@@ -53,14 +53,14 @@ class Unpacker {
     return static_cast<la_ssize_t>(bytes->size());
   }
 
-  Status Broken() const {
+  Status ArchiveError() const {
     if (!read_error_.ok()) return read_error_;
     const char* why = archive_error_string(tar_.get());
     return {Code::kDataLoss,
             std::string("cannot unpack what the task has sent: ") + (why ? why : "it is broken")};
   }
 
-  std::string Shown(const Names& names) const {
+  std::string DisplayPath(const Names& names) const {
     return plan_.folder + "/" + base::Join(names, "/");
   }
 
@@ -87,7 +87,7 @@ class Unpacker {
       folder.Reset(
           openat(folder.get(), names[i].c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     }
-    if (!folder) return SystemError("cannot write " + Shown(names));
+    if (!folder) return SystemError("cannot write " + DisplayPath(names));
     return folder;
   }
 
@@ -96,7 +96,7 @@ class Unpacker {
     if (names.empty()) return Status::Ok();
     const mode_t type = archive_entry_filetype(entry);
     if (!archive_entry_hardlink(entry) && type != S_IFREG && type != S_IFDIR && type != S_IFLNK) {
-      skipped_(Shown(names));
+      skipped_(DisplayPath(names));
       return Status::Ok();
     }
     SWARM_ASSIGN_OR_RETURN(const base::Fd parent, OpenParent(names));
@@ -105,7 +105,7 @@ class Unpacker {
     Status status = MakeTemporary(parent.get(), names, entry);
     if (status.ok() &&
         renameat(parent.get(), temporary_.c_str(), parent.get(), names.back().c_str()) != 0) {
-      status = SystemError("cannot write " + Shown(names));
+      status = SystemError("cannot write " + DisplayPath(names));
     }
     unlinkat(parent.get(), temporary_.c_str(), 0);
     return status;
@@ -118,29 +118,29 @@ class Unpacker {
       fchmodat(parent, name, (mode & ACCESSPERMS) | S_IRWXU, 0);
       return Status::Ok();
     }
-    if (errno != EEXIST) return SystemError("cannot create " + Shown(names));
+    if (errno != EEXIST) return SystemError("cannot create " + DisplayPath(names));
     struct stat info{};
     if (fstatat(parent, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(info.st_mode)) {
       return Status::Ok();
     }
     return {Code::kFailedPrecondition,
-            "cannot replace " + Shown(names) + " with a folder: it is a file or a link"};
+            "cannot replace " + DisplayPath(names) + " with a folder: it is a file or a link"};
   }
 
   Status MakeTemporary(int parent, const Names& names, archive_entry* entry) {
     const char* name = temporary_.c_str();
     const auto outcome = [&](bool good) {
-      return good ? Status::Ok() : SystemError("cannot write " + Shown(names));
+      return good ? Status::Ok() : SystemError("cannot write " + DisplayPath(names));
     };
     if (const char* other = archive_entry_hardlink(entry)) {
       SWARM_ASSIGN_OR_RETURN(const Names target, Locate(other));
-      if (target.empty()) return Broken();
+      if (target.empty()) return ArchiveError();
       SWARM_ASSIGN_OR_RETURN(const base::Fd folder, OpenParent(target));
       return outcome(linkat(folder.get(), target.back().c_str(), parent, name, 0) == 0);
     }
     if (archive_entry_filetype(entry) == S_IFLNK) {
       const char* target = archive_entry_symlink(entry);
-      return target ? outcome(symlinkat(target, parent, name) == 0) : Broken();
+      return target ? outcome(symlinkat(target, parent, name) == 0) : ArchiveError();
     }
     // An O_TMPFILE file is not left behind if swarmctl is killed. Not all file systems support it.
     base::Fd file(openat(parent, ".", O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600));
@@ -154,7 +154,7 @@ class Unpacker {
     for (;;) {
       const int result = archive_read_data_block(tar_.get(), &data, &size, &offset);
       if (result == ARCHIVE_EOF) break;
-      if (result != ARCHIVE_OK) return Broken();
+      if (result != ARCHIVE_OK) return ArchiveError();
       if (lseek(file.get(), offset, SEEK_SET) < 0 ||
           !base::WriteAll(file.get(), {static_cast<const char*>(data), size})) {
         return outcome(false);

@@ -48,7 +48,7 @@ Result<pb::Task> ChooseTask(Client& client, const pb::Service& service) {
 }
 
 // Rewords transport errors, which say neither what has ended nor what to do.
-Status Explained(const Status& error) {
+Status ExplainTaskStreamError(const Status& error) {
   if (error.cause() == Cause::kUnknownMethod) {
     return {Code::kFailedPrecondition,
             "this manager cannot connect to tasks: it is a Docker Engine or an older swarmd, or it "
@@ -101,7 +101,7 @@ TaskCall::TaskCall(std::shared_ptr<ClientStream> stream, base::Fd cancelled)
 
 Result<std::shared_ptr<const StreamResponse>> TaskCall::Next() {
   const Answers::Message message = answers_.Next();
-  if (!message.ok()) return Explained(message.status());
+  if (!message.ok()) return ExplainTaskStreamError(message.status());
   if (!*message) return std::shared_ptr<const StreamResponse>();
   return (*message)->As<StreamResponse>();
 }

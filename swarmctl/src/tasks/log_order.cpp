@@ -14,22 +14,22 @@ std::string SourceOf(const pb::LogMessage& message) {
 }
 
 bool LogOrder::Add(pb::LogMessage message, TaskOfReplica task) {
-  if (last_of_replica_) tasks_.try_emplace(message.context().task_id(), std::move(task));
+  if (line_limit_per_replica_) tasks_.try_emplace(message.context().task_id(), std::move(task));
   Source& source = sources_[SourceOf(message)];
-  const Time told{message.timestamp().seconds(), message.timestamp().nanos()};
-  if (!source.in_line) source.latest = std::max(source.latest, told);
+  const Time message_time{message.timestamp().seconds(), message.timestamp().nanos()};
+  if (!source.in_line) source.latest = std::max(source.latest, message_time);
   source.in_line = !message.data().ends_with('\n');
   bytes_ += message.ByteSizeLong() + sizeof message;
   held_.emplace_back(source.latest, std::move(message));
-  if (last_ && held_.size() / 2 > *last_) Sort();
-  return last_ || bytes_ < kMostBytes;
+  if (line_limit_ && held_.size() / 2 > *line_limit_) Sort();
+  return line_limit_ || bytes_ < kMostBytes;
 }
 
 void LogOrder::Sort() {
   std::stable_sort(held_.begin(), held_.end(),
                    [](const auto& a, const auto& b) { return a.first < b.first; });
-  if (last_ && held_.size() > *last_)
-    held_.erase(held_.begin(), held_.end() - static_cast<std::ptrdiff_t>(*last_));
+  if (line_limit_ && held_.size() > *line_limit_)
+    held_.erase(held_.begin(), held_.end() - static_cast<std::ptrdiff_t>(*line_limit_));
 }
 
 void LogOrder::DropLinesOfOldTasks() {
@@ -39,7 +39,7 @@ void LogOrder::DropLinesOfOldTasks() {
     std::size_t& lines = lines_[task.replica];
     // The pieces of a long line count once, at the line's end. The loop runs backwards.
     if (held->second.data().ends_with('\n')) ++lines;
-    if (!task.is_old || lines <= last_of_replica_) kept.push_back(std::move(*held));
+    if (!task.is_old || lines <= line_limit_per_replica_) kept.push_back(std::move(*held));
   }
   std::ranges::reverse(kept);
   held_ = std::move(kept);
@@ -47,7 +47,7 @@ void LogOrder::DropLinesOfOldTasks() {
 
 std::vector<pb::LogMessage> LogOrder::Take() {
   Sort();
-  if (last_of_replica_) DropLinesOfOldTasks();
+  if (line_limit_per_replica_) DropLinesOfOldTasks();
   std::vector<pb::LogMessage> out;
   out.reserve(held_.size());
   for (auto& [time, message] : held_) out.push_back(std::move(message));

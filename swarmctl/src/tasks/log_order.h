@@ -22,10 +22,10 @@ struct TaskOfReplica {
 // if the task's clock jumped, and the pieces of one line stay together. Threading: one thread.
 class LogOrder {
  public:
-  void KeepOnlyLast(std::size_t count) { last_ = count; }
+  void KeepOnlyLast(std::size_t count) { line_limit_ = count; }
   // Keeps the lines of old tasks only until their replica has `count` lines. Lines that were
   // already taken count too.
-  void KeepOnlyLastOfReplica(std::size_t count) { last_of_replica_ = count; }
+  void KeepOnlyLastOfReplica(std::size_t count) { line_limit_per_replica_ = count; }
   // Returns false once the buffer is full.
   bool Add(pb::LogMessage message, TaskOfReplica task);
   // Removes and returns all buffered messages, oldest first.
@@ -43,8 +43,8 @@ class LogOrder {
   std::map<std::string, Source> sources_;  // by task and stream
   std::vector<std::pair<Time, pb::LogMessage>> held_;
   std::size_t bytes_ = 0;
-  std::optional<std::size_t> last_;
-  std::optional<std::size_t> last_of_replica_;
+  std::optional<std::size_t> line_limit_;
+  std::optional<std::size_t> line_limit_per_replica_;
   std::map<std::string, TaskOfReplica> tasks_;  // by ID
   std::map<std::string, std::size_t> lines_;    // by replica
 };

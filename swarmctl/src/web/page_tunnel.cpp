@@ -59,11 +59,11 @@ class PageConnection {
 // sshd allows the forwarding.
 bool AnswersHttp(const base::Fd& socket) {
   constexpr std::string_view kRequest = "HEAD / HTTP/1.1\r\nHost: localhost\r\n\r\n";
-  constexpr int kPatienceMilliseconds = 30'000;
+  constexpr int kProbeTimeoutMilliseconds = 30'000;
   pollfd readable{socket.get(), POLLIN, 0};
   char first = 0;
   return send(socket.get(), kRequest.data(), kRequest.size(), MSG_NOSIGNAL) > 0 &&
-         poll(&readable, 1, kPatienceMilliseconds) == 1 && recv(socket.get(), &first, 1, 0) == 1;
+         poll(&readable, 1, kProbeTimeoutMilliseconds) == 1 && recv(socket.get(), &first, 1, 0) == 1;
 }
 
 }  // namespace

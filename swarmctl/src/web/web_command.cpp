@@ -57,8 +57,8 @@ Result<GetLinkResponse> AskForLink(Invocation& run, std::string* manager) {
 // block a script that reads the link.
 bool WantsTunnel(const Invocation& run) {
   if (run.flags.Given("tunnel")) return run.flags.Bool("tunnel");
-  const Environment& around = run.environment;
-  return around.read_answer && around.output_columns && around.output_columns() > 0;
+  const Environment& env = run.environment;
+  return env.read_answer && env.output_columns && env.output_columns() > 0;
 }
 
 Status OpenWebView(Invocation& run) {

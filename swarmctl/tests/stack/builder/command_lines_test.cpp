@@ -15,7 +15,7 @@ using testing::ElementsAre;
 
 std::string LineOf(const Program& program) { return base::Join(program.command, " "); }
 
-TEST(BuildCommandTest, EachBuilderKeepsUnchangedSourcesOneImage) {
+TEST(BuildCommandTest, EachBuilderGetsFlagsForARepeatableImageId) {
   convert::Build build;
   build.context = "/src";
   build.pull = true;

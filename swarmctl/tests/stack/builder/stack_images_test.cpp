@@ -184,7 +184,7 @@ TEST_F(StackImagesTest, ATagIsNotPinnedUnasked) {
   EXPECT_EQ(StoredImage(1), Remote("db:1"));
 }
 
-TEST_F(StackImagesTest, ASilentRegistryGivesWarnings) {
+TEST_F(StackImagesTest, AnUnresponsiveRegistryGivesWarnings) {
   std::promise<void> end;
   server_.Intercept([ended = end.get_future().share()](const RegistryServer::Request&) {
     ended.wait();
@@ -253,7 +253,7 @@ TEST_F(StackImagesTest, AProgramThatHangsIsEnded) {
   EXPECT_EQ(CaptureProgram(run, program).status.message(), "hangs did not finish within 50ms");
 }
 
-TEST_F(StackImagesTest, WhatABuildLacksIsFoundBeforeItBegins) {
+TEST_F(StackImagesTest, MissingPrerequisitesAreReportedBeforeTheBuild) {
   convert::Build& build = AddBuilt("web", "");
   Install("docker", "echo");
   EXPECT_EQ(Deploy(),

@@ -21,7 +21,7 @@ using ::testing::StartsWith;
 using Texts = std::vector<std::pair<std::string, std::string>>;
 using Files = std::vector<std::pair<std::string, Variables>>;
 
-std::optional<std::string> Outside(const std::string& name) {
+std::optional<std::string> LookUpShellVariable(const std::string& name) {
   if (name == "A") return "a";
   if (name == "EMPTY") return "";
   if (name == "DOLLAR") return "$A";
@@ -30,14 +30,14 @@ std::optional<std::string> Outside(const std::string& name) {
 
 std::string Interpolated(const std::string& text) {
   Expansion expansion;
-  const auto value = Interpolate(text, Outside, &expansion);
+  const auto value = Interpolate(text, LookUpShellVariable, &expansion);
   return value.ok() ? *value : "error: " + value.status().message();
 }
 
 Variables Parsed(const std::string& text, EnvFormat format = EnvFormat::kCompose) {
   Expansion expansion;
   Variables out;
-  const Status status = ReadEnvFile(text, "f", format, Outside, &expansion, &out);
+  const Status status = ReadEnvFile(text, "f", format, LookUpShellVariable, &expansion, &out);
   return status.ok() ? out : Variables{{"error", status.message()}};
 }
 
@@ -99,7 +99,7 @@ TEST(InterpolationTest, ErrorsSayWhatIsWrong) {
 
 TEST(InterpolationTest, RecordsUnsetVariablesThatWereNeeded) {
   Expansion expansion;
-  ASSERT_TRUE(Interpolate("$U ${V} ${W:-$X} ${A:-$Y} ${Z+z} $EMPTY $1", Outside, &expansion).ok());
+  ASSERT_TRUE(Interpolate("$U ${V} ${W:-$X} ${A:-$Y} ${Z+z} $EMPTY $1", LookUpShellVariable, &expansion).ok());
   EXPECT_THAT(expansion.unset, ElementsAre("U", "V", "X"));
 }
 
@@ -137,7 +137,7 @@ TEST(EnvFileTest, ReadsEveryForm) {
 }
 
 // docs/reference/compose.md lists these differences.
-TEST(EnvFileTest, DiffersFromComposeWhereThatChangesOrRefusesAValue) {
+TEST(EnvFileTest, KeepsValuesThatComposeChangesOrRefuses) {
   const Files cases = {
       {"X= # fill in", {{"X", ""}}},
       {"Logging:Level=debug", {{"Logging:Level", "debug"}}},
@@ -173,7 +173,7 @@ TEST(EnvFileTest, ErrorsNameTheLine) {
 TEST(EnvFileTest, SeesEarlierFilesAndRecordsUnsetVariables) {
   Expansion expansion;
   Variables out = {{"HOST", "db"}};
-  ASSERT_TRUE(ReadEnvFile("URL=tcp://${HOST}\nCUT=ab$cd", "f", EnvFormat::kCompose, Outside,
+  ASSERT_TRUE(ReadEnvFile("URL=tcp://${HOST}\nCUT=ab$cd", "f", EnvFormat::kCompose, LookUpShellVariable,
                           &expansion, &out)
                   .ok());
   EXPECT_EQ(out, (Variables{{"HOST", "db"}, {"URL", "tcp://db"}, {"CUT", "ab"}}));

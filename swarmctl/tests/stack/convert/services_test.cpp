@@ -22,7 +22,7 @@ TEST_F(ConvertTest, CommandsAreSplitAsByAShell) {
   EXPECT_THAT(*SplitCommand("paint #ff0\n"), ElementsAre("paint", "#ff0"));
 }
 
-TEST_F(ConvertTest, AnEmptyEntrypointSetsThatOfTheImageAside) {
+TEST_F(ConvertTest, AnEmptyEntrypointOverridesTheImagesEntrypoint) {
   const auto container = Container("entrypoint: [], command: run it");
   EXPECT_THAT(container.command(), ElementsAre("run", "it"));
   EXPECT_THAT(container.args(), IsEmpty());

@@ -27,7 +27,7 @@ TEST_F(ConvertTest, AServiceThatIsWaitedForIsAJob) {
   EXPECT_FALSE(Spec("deploy: {mode: replicated-job}", kWaitsForWeb).task().has_restart());
 }
 
-TEST_F(ConvertTest, ServicesFollowThoseThatTheyNeed) {
+TEST_F(ConvertTest, ServicesAreOrderedAfterTheirDependencies) {
   constexpr int kChain = 3000;
   std::string text = "services:\n";
   for (int i = 0; i < kChain; ++i) {
@@ -42,7 +42,7 @@ TEST_F(ConvertTest, ServicesFollowThoseThatTheyNeed) {
               HasSubstr("s7 depends on itself through s3000"));
 }
 
-TEST_F(ConvertTest, ABuildHasItsSecretsAndTheClusterDoesNot) {
+TEST_F(ConvertTest, BuildSecretsAreNotStoredInTheCluster) {
   files_["/stack/.env"] = "TOKEN=t\n";
   const Stack stack = Convert(R"(
 services:
@@ -94,7 +94,7 @@ TEST_F(ConvertTest, TheSpellingOfEarlierReleasesIsKept) {
   EXPECT_EQ(scaled.task().DebugString(), stored.task().DebugString());
 }
 
-TEST_F(ConvertTest, DifferencesThatCountAreKept) {
+TEST_F(ConvertTest, AligningKeepsMeaningfulDifferences) {
   const pb::ServiceSpec stored = Spec("command: [a, b]");
   for (const char* keys :
        {"command: [b, a]", "command: [a, b], restart: 'no'", "command: [a, b], init: false",

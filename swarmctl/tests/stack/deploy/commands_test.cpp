@@ -54,7 +54,7 @@ class StackCommandTest : public CommandTest {
   std::map<std::string, pb::TaskState> states_;  // for tasks that are not RUNNING
   std::vector<std::string> written_;
   std::string node_;   // the node of all tasks
-  std::string fatal_;  // the manager dies when this service is written
+  std::string failing_service_;  // the manager dies when this service is written
   int conflicts_ = 0;  // the number of writes before which somebody else updates the service
 
  private:
@@ -100,9 +100,9 @@ class StackCommandTest : public CommandTest {
   }
 
   template <class Response>
-  Result<Payload> Keep(const pb::ServiceSpec& spec) {
+  Result<Payload> StoreService(const pb::ServiceSpec& spec) {
     const std::string& name = spec.annotations().name();
-    if (name == fatal_) return Status(Code::kUnavailable, "the manager is stopping");
+    if (name == failing_service_) return Status(Code::kUnavailable, "the manager is stopping");
     pb::Service& service = services_[name];
     service.set_id(name);
     *service.mutable_spec() = spec;
@@ -117,7 +117,7 @@ class StackCommandTest : public CommandTest {
     if (container.user() == "root") return Status(Code::kPermissionDenied, "not as root");
     if (!container.secrets().empty())
       return Status(Code::kInvalidArgument, "secret not found: x", Cause::kMissingSecretOrConfig);
-    return Keep<pb::CreateServiceResponse>(request.spec());
+    return StoreService<pb::CreateServiceResponse>(request.spec());
   }
 
   Result<Payload> UpdateService(const pb::UpdateServiceRequest& request) {
@@ -126,7 +126,7 @@ class StackCommandTest : public CommandTest {
       version.set_index(version.index() + 1);
     }
     if (request.service_version().index() == version.index()) {
-      return Keep<pb::UpdateServiceResponse>(request.spec());
+      return StoreService<pb::UpdateServiceResponse>(request.spec());
     }
     return Status(Code::kUnknown, "update out of sequence");
   }
@@ -139,7 +139,7 @@ constexpr const char* kMigration = R"(services:
   other: {image: i}
 )";
 
-TEST_F(StackCommandTest, ARefusalOfTheLastServiceStopsTheFirst) {
+TEST_F(StackCommandTest, NoServiceIsWrittenIfALaterServiceIsRefused) {
   const std::string file = "services:\n  a: {image: i}\n  b: {image: i, user: root}\n";
   const Outcome outcome = Deploy(file);
   EXPECT_EQ(outcome.exit_code, kFailure);
@@ -155,7 +155,7 @@ constexpr const char* kWithNetwork = R"(services:
 networks: {back: {}}
 )";
 
-TEST_F(StackCommandTest, AllRefusalsOfAValidationComeWithTheirPlaces) {
+TEST_F(StackCommandTest, AllValidationErrorsNameTheirComposeKeys) {
   Answer("ValidateDeployment", Make<validation::Response>(R"(
       refusals { write: 0 code: 7 message: "no network\nhint: ask" }
       refusals { write: 2 code: 3 message: "no service" })"));
@@ -166,14 +166,14 @@ TEST_F(StackCommandTest, AllRefusalsOfAValidationComeWithTheirPlaces) {
   EXPECT_EQ(manager_->calls["CreateNetwork"] + manager_->calls["CreateService"], 0);
 }
 
-TEST_F(StackCommandTest, WithAnotherLeaderTheRightsAreCheckedAndTheRestIsSaid) {
+TEST_F(StackCommandTest, ALeaderWithoutValidationStillGetsARightsCheck) {
   EXPECT_THAT(Deploy(kWithNetwork, {"--dry-run"}).err, HasSubstr("each service was checked alone"));
   Answer("CheckRights", Make<validation::Response>("refusals { code: 7 message: 'no network' }"));
   EXPECT_THAT(Deploy(kWithNetwork).err, HasSubstr("networks.back: no network"));
   EXPECT_EQ(manager_->calls["CreateNetwork"], 0);
 }
 
-TEST_F(StackCommandTest, AServiceGoesOutWhenItsOwnNeedsAreMet) {
+TEST_F(StackCommandTest, AServiceIsDeployedOnceItsOwnDependenciesAreMet) {
   paused_ = [this] {
     EXPECT_THAT(written_, ElementsAre("s_migrate", "s_other"));
     states_["s_migrate"] = pb::COMPLETE;
@@ -210,9 +210,9 @@ TEST_F(StackCommandTest, AJobThatIsNotRequiredMayFail) {
 
 TEST_F(StackCommandTest, TheSameCommandFinishesAfterAManagerHasDied) {
   const std::string file = "services: {a: {image: i}, b: {image: i}}";
-  fatal_ = "s_b";
+  failing_service_ = "s_b";
   EXPECT_EQ(Deploy(file).exit_code, kFailure);
-  fatal_.clear();
+  failing_service_.clear();
   EXPECT_EQ(Deploy(file).out, "service s_a unchanged\nservice s_b created\n");
 }
 
@@ -268,9 +268,9 @@ TEST_F(StackCommandTest, ARollbackOutlastsTheLeaderAndSparesDataAndMigrations) {
   };
   written_.clear();
   manager_->calls.clear();
-  fatal_ = "s_b";
+  failing_service_ = "s_b";
   paused_ = [this] {
-    fatal_.clear();
+    failing_service_.clear();
     return true;
   };
   const Outcome outcome = Run({"stack", "rollback", "s"});
@@ -422,7 +422,7 @@ class ProjectLabelTest : public StackCommandTest {
   }
 };
 
-TEST_F(ProjectLabelTest, OnlyKeysAboutPlacementAskForTheCluster) {
+TEST_F(ProjectLabelTest, OnlyPlacementKeysExemptAServiceFromTheProjectNode) {
   const Outcome outcome = Deploy(R"(services:
   a: {image: i}
   b: {image: i, deploy: {labels: {x: y}, resources: {limits: {memory: 1G}}}}

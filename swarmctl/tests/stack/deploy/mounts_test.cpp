@@ -103,7 +103,7 @@ class ProjectMountsTest : public testing::Test {
     }
     return out;
   }
-  void Leave(const std::string& name, const std::string& node) {
+  void AddLeftoverVolume(const std::string& name, const std::string& node) {
     swarmd::v1::LocalVolume& copy = facts_.volumes.emplace_back();
     copy.mutable_volume()->set_name(name);
     if (name.starts_with('/')) copy.mutable_volume()->set_kind(swarmd::v1::NodeVolume::FOLDER);
@@ -118,7 +118,7 @@ class ProjectMountsTest : public testing::Test {
   convert::Stack stack_;
 };
 
-TEST_F(ProjectMountsTest, AFolderTravelsWithoutTheFilesThatOtherMountsHide) {
+TEST_F(ProjectMountsTest, AFolderIsCopiedWithoutTheFilesThatOtherMountsHide) {
   for (const char* name : {"run", "own", "cache/old", "sub/a"})
     Write(std::string("node/c/") + name);
   Write("node/c/empty", "");
@@ -159,7 +159,7 @@ TEST_F(ProjectMountsTest, ObstaclesAreRefusedWithTheLine) {
                 "create it");
 }
 
-TEST_F(ProjectMountsTest, AFolderThatAServiceWritesDoesNotTravel) {
+TEST_F(ProjectMountsTest, AFolderThatAServiceWritesIsNotCopied) {
   Write("node/data/sub/row");
   const std::string readers =
       Service("b", "./data:/d:ro") + Service("c", "./data/sub:/d:ro") + Service("d", ".:/d:ro");
@@ -190,7 +190,7 @@ TEST_F(ProjectMountsTest, ANodesFolderStaysWhereverTheNextDeploymentComesFrom) {
               ElementsAre(HasSubstr("its data is not moved")));
 }
 
-TEST_F(ProjectMountsTest, ALaptopsChoicesStayOnANode) {
+TEST_F(ProjectMountsTest, MountsChosenFromALaptopAreKeptWhenDeployingFromANode) {
   for (const char* file : {"laptop/data/.gitkeep", "laptop/f", "node/data/row", "node/f"})
     Write(file);
   const std::string file = Service("a", "./data:/data, ./f:/f");
@@ -203,7 +203,7 @@ TEST_F(ProjectMountsTest, ALaptopsChoicesStayOnANode) {
               ElementsAre(HasSubstr("would not share its files")));
 }
 
-TEST_F(ProjectMountsTest, AnEmptyReadOnlyFolderTravelsOnceItHasFiles) {
+TEST_F(ProjectMountsTest, AnEmptyReadOnlyFolderIsCopiedOnceItHasFiles) {
   EXPECT_THAT(Deploy("laptop", Service("a", "./c:/c:ro")).warnings,
               ElementsAre(HasSubstr("does not exist")));
   const pb::ServiceSpec first = Spec();
@@ -225,7 +225,7 @@ TEST_F(ProjectMountsTest, ALabelAloneBindsNoFolder) {
   EXPECT_EQ(Mount().type(), pb::Mount::VOLUME);
 }
 
-TEST_F(ProjectMountsTest, ServicesFromBeforeTheSwitchStayWhereTheyRan) {
+TEST_F(ProjectMountsTest, ServicesFromEarlierDefaultsStayWhereTheyRan) {
   const std::string file = data_ + Service("b", "./data:/data") + Service("c", "./data:/data");
   DeployWithEarlierDefaults(file);
   const std::string before = Mount().DebugString();
@@ -239,7 +239,7 @@ TEST_F(ProjectMountsTest, ServicesFromBeforeTheSwitchStayWhereTheyRan) {
   }
 }
 
-TEST_F(ProjectMountsTest, TheSwitchCuresAMissingFolderOnASingleNode) {
+TEST_F(ProjectMountsTest, NewDefaultsCreateAMissingFolderOnASingleNode) {
   facts_.nodes.erase("n2");
   DeployWithEarlierDefaults(data_);
   EXPECT_THAT(Deploy("node", data_).warnings, IsEmpty());
@@ -247,15 +247,15 @@ TEST_F(ProjectMountsTest, TheSwitchCuresAMissingFolderOnASingleNode) {
 }
 
 TEST_F(ProjectMountsTest, TheDataOfARemovedStackIsFound) {
-  Leave("/srv/s/db/data", "n2");
-  Leave(NameForPath("s", "./data"), "n1");
+  AddLeftoverVolume("/srv/s/db/data", "n2");
+  AddLeftoverVolume(NameForPath("s", "./data"), "n1");
   const std::string file = data_ + Service("b", "./db/data:/data");
   Deploy("node", file);
   EXPECT_EQ(Mount().type(), pb::Mount::VOLUME);
   EXPECT_EQ(Mount("b").source(), "/srv/s/db/data");
   EXPECT_THAT(Constraints("b"), ElementsAre("node.id==n2"));
   facts_.services.clear();
-  Leave("/srv/s/data", "n2");
+  AddLeftoverVolume("/srv/s/data", "n2");
   EXPECT_THAT(Deploy("node", file).errors, ElementsAre(HasSubstr("volume forget")));
   facts_.volumes.back().set_state(swarmd::v1::LocalVolume::SET_ASIDE);
   EXPECT_THAT(Deploy("node", file).errors, IsEmpty());
@@ -281,7 +281,7 @@ TEST_F(ProjectMountsTest, AnAbsolutePathDoesNotSilentlyLoseItsContent) {
   EXPECT_THAT(Deploy("node", file).warnings, IsEmpty());
 }
 
-TEST_F(ProjectMountsTest, AWholeProjectTravelsWithoutGit) {
+TEST_F(ProjectMountsTest, AWholeProjectIsCopiedWithoutGit) {
   for (const char* file : {"laptop/.git/config", "laptop/key", "laptop/page"}) Write(file);
   chmod(At("laptop/key").c_str(), 0600);
   const MountReport report = Deploy("laptop", Service("a", ".:/w:ro"));
@@ -290,7 +290,7 @@ TEST_F(ProjectMountsTest, AWholeProjectTravelsWithoutGit) {
   EXPECT_THAT(report.warnings, ElementsAre(HasSubstr("./key is private")));
 }
 
-TEST_F(ProjectMountsTest, AForgottenFileDoesNotStayAVolume) {
+TEST_F(ProjectMountsTest, AFileAddedLaterReplacesTheVolume) {
   const std::string file = Service("a", "./init.sql:/init.sql");
   Deploy("laptop", file);
   Write("laptop/init.sql");
@@ -298,7 +298,7 @@ TEST_F(ProjectMountsTest, AForgottenFileDoesNotStayAVolume) {
   EXPECT_THAT(Files(), ElementsAre("/init.sql"));
 }
 
-TEST_F(ProjectMountsTest, WritersWithoutALabelKeepAFolderFromTravelling) {
+TEST_F(ProjectMountsTest, WritersWithoutALabelKeepAFolderFromBeingCopied) {
   for (const char* file : {"node/certs/f", "node-shared/f", "node/conf/f"}) Write(file);
   DeployWithEarlierDefaults(Service("renewer", "./certs:/c") + Service("tool", root_ + ":/all"));
   Deploy("node", Service("a", "./certs:/c:ro, ../node-shared:/s:ro, ./conf:/conf:ro") +
@@ -306,7 +306,7 @@ TEST_F(ProjectMountsTest, WritersWithoutALabelKeepAFolderFromTravelling) {
   EXPECT_THAT(Files(), ElementsAre("/conf/f"));
 }
 
-TEST_F(ProjectMountsTest, DataFromBeforeTheSwitchFollowsANewTarget) {
+TEST_F(ProjectMountsTest, DataFromEarlierDefaultsFollowsANewTarget) {
   DeployWithEarlierDefaults(Service("a", "./db/data:/1, ./data:/2"));
   facts_.last_nodes["s_a"] = {"n2"};
   Deploy("laptop", Service("a", "./db/data:/3, ./data:/4"));
@@ -326,7 +326,7 @@ TEST_F(ProjectMountsTest, EarlierDefaultsOnlyWarn) {
   EXPECT_THAT(Deploy("node", data_).warnings, IsEmpty());
 }
 
-TEST_F(ProjectMountsTest, PathsOfOtherFilesCountFromTheProject) {
+TEST_F(ProjectMountsTest, PathsOfOtherFilesAreShownRelativeToTheProject) {
   EXPECT_THAT(
       Deploy("laptop",
              "  a: {extends: {file: ../base.yaml, service: base}}\ninclude: [sub/base.yaml]")
@@ -344,7 +344,7 @@ TEST_F(ProjectMountsTest, EveryPathHasAValidName) {
   EXPECT_NE(NameForPath("s", "./a/b"), NameForPath("s", "./a-b"));
 }
 
-TEST_F(ProjectMountsTest, ConnectedServicesGetOneHome) {
+TEST_F(ProjectMountsTest, ServicesThatShareVolumesArePlacedTogether) {
   Deploy("laptop",
          Service("a", "v1:/1, share:/n") + Service("b", "v2:/2") +
              Service("c", "v1:/1, v2:/2",

@@ -108,7 +108,7 @@ TEST_F(PlanTest, ABridgeBecomesAnOverlayUnlessItExists) {
   EXPECT_FALSE(PlanFor(file).services.at(0).replaces_tasks);
 }
 
-TEST_F(PlanTest, WhatNoNodeWouldRunIsNamedWithItsLine) {
+TEST_F(PlanTest, KeysThatNoNodeSupportsAreNamedWithTheirLines) {
   AddOciNode();
   const std::pair<const char*, const char*> cases[] = {
       {"logging: {driver: gelf}", "log driver gelf"},
@@ -140,7 +140,7 @@ TEST_F(PlanTest, WhatNoNodeWouldRunIsNamedWithItsLine) {
   }
 }
 
-TEST_F(PlanTest, WhatMayStillRunIsNotRefused) {
+TEST_F(PlanTest, AServiceThatMayRunLaterIsNotRefused) {
   follows_compose_ = true;
   AddOciNode();
   const std::string placed = "placement: {constraints: [node.hostname==far]}}";
@@ -159,7 +159,7 @@ TEST_F(PlanTest, WhatMayStillRunIsNotRefused) {
   EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
 }
 
-TEST_F(PlanTest, AServiceThatStaysDoneIsNamed) {
+TEST_F(PlanTest, WarnsThatACompletedServiceDoesNotRunAgain) {
   Store(Web(""));
   state_.completed = {"s_web"};
   EXPECT_THAT(PlanFor(Web("")).warnings, ElementsAre(HasSubstr("update --force s_web")));
@@ -282,7 +282,7 @@ TEST_F(PlanTest, AGatewayThatTheManagerChoseIsNoChange) {
   EXPECT_THAT(PlanFor(file).warnings, IsEmpty());
 }
 
-TEST_F(PlanTest, OnlyVersionsThatNobodyCanReturnToAreRemoved) {
+TEST_F(PlanTest, OnlyConfigVersionsThatNoRollbackNeedsAreRemoved) {
   Store(WithConfig("one"));
   EXPECT_THAT(Text(WithConfig("two")), Not(HasSubstr("removed")));
   Store(WithConfig("two"));

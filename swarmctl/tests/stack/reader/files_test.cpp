@@ -54,14 +54,14 @@ TEST_F(ReaderTest, ALaterFileChoosesTheSubnets) {
             "[{gateway: g, subnet: b}, {subnet: c}]");
 }
 
-TEST_F(ReaderTest, OwnKeysCountMoreThanMergeKeys) {
+TEST_F(ReaderTest, OwnKeysOverrideMergeKeys) {
   EXPECT_EQ(Read({"x-a: &a {user: a, image: a}\nx-b: &b {<<: {tty: on}, user: b, hostname: b}\n"
                   "services: {web: {<<: [*a, *b], image: own}}"},
                  "services.web"),
             "{hostname: b, image: own, tty: true, user: a}");
 }
 
-TEST_F(ReaderTest, PathsOfAllFilesCountFromTheFirst) {
+TEST_F(ReaderTest, PathsAreRelativeToTheFirstFilesFolder) {
   files_ = {{"/p/a/base.yaml", "secrets: {a: {file: x}}"},
             {"/p/b/more.yaml", "secrets: {b: {file: $NAME}}"},
             {"/p/a/.env", "NAME=y"}};
@@ -168,14 +168,14 @@ TEST_F(ReaderTest, AServiceExtendsAnother) {
   EXPECT_THAT(Web({"extends: {file: 1.yaml, service: web}"}), HasSubstr("in a cycle"));
 }
 
-TEST_F(ReaderTest, TheLastServiceOfAChainCounts) {
+TEST_F(ReaderTest, TheLastServiceOfAnExtendsChainWins) {
   EXPECT_EQ(Read({"services: {a: {environment: [A=1]}, b: {extends: a, environment: [A=2]}, "
                   "c: {extends: b, environment: [A=1]}}"},
                  "services.c"),
             "{environment: {A: 1}}");
 }
 
-TEST_F(ReaderTest, ANestedIncludeCountsFromItsOwnFolder) {
+TEST_F(ReaderTest, ANestedIncludeIsRelativeToItsOwnFolder) {
   files_ = {{"/p/sub/a.yaml", "include: [{path: b.yaml, env_file: v.env}]"},
             {"/p/sub/b.yaml", "services: {b: {environment: {TAG: }, build: {args: [TAG]}}}"},
             {"/p/sub/v.env", "TAG=1"}};

@@ -180,7 +180,7 @@ void CollectFates(const Schema& schema, const std::string& prefix,
   }
 }
 
-TEST(SchemaTest, TheManualListsTheKeysWithTheirFates) {
+TEST(SchemaTest, TheManualListsAppliedIgnoredAndRefusedKeys) {
   const char* source = std::getenv("SWARM_SOURCE_DIR");
   ASSERT_NE(source, nullptr) << "SWARM_SOURCE_DIR names the source tree";
   const std::map<std::string, Fate> headings = {{"### Keys that apply", Fate::kApplied},
