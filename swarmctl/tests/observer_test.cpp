@@ -20,9 +20,10 @@ class ObserverTest : public testing::Test {
     manager_->watches = {watch_};
     watch_->Tell(pb::WatchMessage());
     SetAnswer("GetService",
-        Make<pb::GetServiceResponse>(R"(service { id: "s" meta { version { index: 5 } }
+              Make<pb::GetServiceResponse>(R"(service { id: "s" meta { version { index: 5 } }
       spec_version { index: 5 } spec { task { container { image: "new" } } } })"));
-    SetAnswer("ListNodes", Make<pb::ListNodesResponse>(R"(nodes { id: "n" status { state: DOWN } })"));
+    SetAnswer("ListNodes",
+              Make<pb::ListNodesResponse>(R"(nodes { id: "n" status { state: DOWN } })"));
     SetAnswer("ListTasks", pb::ListTasksResponse());
   }
   template <class M>
@@ -93,7 +94,7 @@ TEST_F(ObserverTest, ListsOnceAndThenUsesWatch) {
 // A follower's events may be older than the leader's answer to the list call.
 TEST_F(ObserverTest, OldReportsChangeNothing) {
   SetAnswer("ListTasks",
-      Make<pb::ListTasksResponse>(R"(tasks { id: "a" meta { version { index: 9 } } })"));
+            Make<pb::ListTasksResponse>(R"(tasks { id: "a" meta { version { index: 9 } } })"));
   Tell("UPDATE", ATask("a", 8));
   Tell("UPDATE", "service { id: 's' meta { version { index: 4 } } }");
   EXPECT_EQ(Look()["a"], 9u);
@@ -141,7 +142,7 @@ TEST_F(ObserverTest, ListsAgainWhenTheWatchStreamEnds) {
   manager_->watches = {next};
   next->Tell(pb::WatchMessage());
   SetAnswer("ListTasks",
-      Make<pb::ListTasksResponse>(R"(tasks { id: "a" meta { version { index: 9 } } })"));
+            Make<pb::ListTasksResponse>(R"(tasks { id: "a" meta { version { index: 9 } } })"));
   EXPECT_EQ(Look()["a"], 9u) << "the tasks were listed again";
   Look();
   EXPECT_TRUE(observer_.listens());

@@ -125,7 +125,8 @@ TEST_F(VolumeCommandTest, DrainsAndRemovesAVolume) {
   const auto request = Request<pb::UpdateVolumeRequest>("UpdateVolume");
   EXPECT_EQ(request.volume_version().index(), 7U);
   EXPECT_EQ(request.spec().availability(), pb::VolumeSpec::DRAIN);
-  EXPECT_EQ(request.spec().annotations().labels().at("tier"), "gold") << "the other fields are unchanged";
+  EXPECT_EQ(request.spec().annotations().labels().at("tier"), "gold")
+      << "the other fields are unchanged";
   EXPECT_NE(Run({"volume", "update", "data"}).exit_code, 0);
 
   EXPECT_EQ(Run({"volume", "rm", "-f", "data"}).out, "data\n");

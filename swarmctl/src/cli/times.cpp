@@ -28,7 +28,8 @@ std::optional<Duration> ParseAge(std::string text) {
 
 // Returns seconds since 1970. A time of day without a date means its most recent occurrence. A date
 // without a time means the day's beginning, or its end if `is_until` is set.
-std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t now, bool is_until) {
+std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t now,
+                                            bool is_until) {
   std::string day;
   std::string clock;
   std::string zone;
@@ -62,7 +63,8 @@ std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t
   return days_later((yesterday ? -1 : 0) + (is_until && clock.empty() ? 1 : 0));
 }
 
-Result<google::protobuf::Timestamp> ParseSinceOrUntil(const std::string& text, WallTime now, bool is_until) {
+Result<google::protobuf::Timestamp> ParseSinceOrUntil(const std::string& text, WallTime now,
+                                                      bool is_until) {
   const std::string flag = is_until ? "--until" : "--since";
   using namespace std::chrono_literals;
   using google::protobuf::util::TimeUtil;

@@ -61,7 +61,7 @@ Status AwaitNode(Invocation& run, Duration timeout) {
               Cause::kUnknownMethod};
     }
     const bool is_final = status.ok() || status.code() == Code::kDeadlineExceeded ||
-                         status.cause() == Cause::kNoPermission;
+                          status.cause() == Cause::kNoPermission;
     if (is_final || run.environment.steady() >= end || !run.environment.pause(kPollInterval))
       return status;
   }
@@ -226,7 +226,8 @@ Status InitFromBackup(Invocation& run) {
   *request.mutable_node() = NodeOptionsOf(run.flags);
   SWARM_ASSIGN_OR_RETURN(*request.mutable_from(), RecoverySourceOf(run));
   SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
-  SWARM_ASSIGN_OR_RETURN(const State state, ChangeMembership(run, "RecoverCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const State state,
+                         ChangeMembership(run, "RecoverCluster", std::move(request)));
   run.out +=
       "This node (" + state.node_id() + ") is now the only manager of the backup's cluster.\n";
   SWARM_RETURN_IF_ERROR(PrintUnlockKey(run));
@@ -255,7 +256,8 @@ Status Init(Invocation& run, bool after_installation) {
   if (!after_installation) SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   const bool is_new = before.state() == State::OUTSIDE;
-  SWARM_ASSIGN_OR_RETURN(const State state, ChangeMembership(run, "InitCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const State state,
+                         ChangeMembership(run, "InitCluster", std::move(request)));
   const auto given = [&run](const FlagSpec& flag) { return run.flags.Given(flag.name); };
   if (std::ranges::any_of(ClusterSettingFlags(), given)) {
     const Status applied = ApplyClusterSettings(run, settings);
@@ -328,7 +330,8 @@ Status Leave(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   const bool has_agent = before.state() == State::WORKER || before.state() == State::MANAGER;
   const auto data = has_agent ? DataOnThisNode(run) : std::vector<LocalVolume>();
-  SWARM_ASSIGN_OR_RETURN(const State after, ChangeMembership(run, "LeaveCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const State after,
+                         ChangeMembership(run, "LeaveCluster", std::move(request)));
   run.out += "This node has left its cluster.\n";
   if (!after.kept_logs().empty()) {
     run.err += "Warning: the Raft log from this node's time as a manager stays in " +
@@ -359,7 +362,8 @@ Status Unlock(Invocation& run) {
   swarmd::v1::UnlockManagerRequest request;
   SWARM_ASSIGN_OR_RETURN(*request.mutable_key(), ReadSecret(run, "Unlock key: "));
   if (request.key().empty()) return Bad("give the unlock key, SWMKEY-1-..., on standard input");
-  SWARM_ASSIGN_OR_RETURN(const State state, ChangeMembership(run, "UnlockManager", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(const State state,
+                         ChangeMembership(run, "UnlockManager", std::move(request)));
   run.out += "This manager is unlocked.\n";
   if (!state.ready()) {
     run.err +=

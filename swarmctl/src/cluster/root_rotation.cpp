@@ -19,7 +19,9 @@ Result<std::string> RotationText(Client& client, const pb::Cluster& cluster) {
   std::vector<std::string> waiting;
   for (const pb::Node& node : nodes.nodes()) {
     const pb::NodeTLSInfo& reported_tls = node.description().tls_info();
-    if (reported_tls.cert_issuer_subject() == subject && reported_tls.cert_issuer_public_key() == key) continue;
+    if (reported_tls.cert_issuer_subject() == subject &&
+        reported_tls.cert_issuer_public_key() == key)
+      continue;
     const std::string& name = node.description().hostname();
     waiting.push_back((name.empty() ? node.id() : name) +
                       (node.status().state() == pb::NodeStatus::DOWN ? " (DOWN)" : ""));

@@ -15,7 +15,7 @@ namespace {
 // Saves the context's cluster ID and preferred manager. The file is read again, because it may have
 // changed. Errors are ignored, because a CI job's file may be read-only.
 void SaveClusterIdAndPreferred(const Environment& environment, const std::string& name,
-                const SavedContext& context) {
+                               const SavedContext& context) {
   auto contexts = ReadContexts(environment);
   if (!contexts.ok()) return;
   const auto saved = contexts->by_name.find(name);

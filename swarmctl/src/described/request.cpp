@@ -126,8 +126,8 @@ Status DescribeInput(const google::protobuf::MethodDescriptor& method, Command* 
     if (&name != &*names.rbegin() || description.for_each())
       return Bad("the secret argument " + name + " must come last, and once");
     usage.back() = "[" + usage.back() + "|-]";
-    command->flags.push_back(
-        {"file", 'f', FlagKind::kString, "", "Read the " + CommandLineSpelling(name) + " from this file"});
+    command->flags.push_back({"file", 'f', FlagKind::kString, "",
+                              "Read the " + CommandLineSpelling(name) + " from this file"});
     command->flags.back().completes = Completes::kFiles;
   }
   command->arguments = Join(usage, " ");

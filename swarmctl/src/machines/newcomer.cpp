@@ -85,7 +85,8 @@ std::string FreeNodeName(const RemoteMachine& machine, const std::vector<pb::Nod
 }
 
 // Returns the error that asks for --replace, and lists the data that the replacement would lose.
-Status ReplaceFlagRequiredError(Invocation& run, const RemoteMachine& machine, const pb::Node& dead) {
+Status ReplaceFlagRequiredError(Invocation& run, const RemoteMachine& machine,
+                                const pb::Node& dead) {
   NameDataLeft(run, "Warning: if the node is replaced, the cluster loses this data:",
                DataOnNode(run, dead, false));
   return machine.Error(
@@ -177,7 +178,8 @@ Result<Newcomer> PlanNewcomer(Invocation& run, const RemoteMachine& machine,
       return Newcomer{name, plan.replaces};
   }
   // The address identifies the machine's former node more reliably than a shared hostname does.
-  if (!name_is_given && !plan.replaces.empty() && !namesakes.empty()) taken.insert(ToLower(plan.name));
+  if (!name_is_given && !plan.replaces.empty() && !namesakes.empty())
+    taken.insert(ToLower(plan.name));
   if (taken.contains(ToLower(plan.name))) {
     if (name_is_given) {
       return machine.Error("another node has the name " + plan.name +

@@ -99,7 +99,8 @@ Status InstallPlugin(Invocation& run) {
     SWARM_RETURN_IF_ERROR(PlanInstallation(machine, present, name, builds, settings, &changes));
     const MachinePlugin& plugin = present.plugins[name];
     any_node_has_settings = any_node_has_settings || HasSettings(plugin);
-    any_node_gets_defaults = any_node_gets_defaults || (!settings && changes.contains(SettingsPathOf(name)));
+    any_node_gets_defaults =
+        any_node_gets_defaults || (!settings && changes.contains(SettingsPathOf(name)));
     NodeStep step{"has this build of " + name + " already"};
     if (!changes.empty()) {
       const std::string verb = plugin.IsUserPluginInUse() ? "updates " : "installs ";

@@ -75,7 +75,7 @@ Result<std::string> RemoteMachine::Ssh(const std::string& command, Program progr
   const std::size_t end = done.out.rfind(kEndMark);
   if (begin == std::string::npos || end == std::string::npos) {
     const std::string output = Trim(absl::StrReplaceAll(done.err, {{"\r", ""}}) +
-                                  (begin == std::string::npos ? done.out : ""));
+                                    (begin == std::string::npos ? done.out : ""));
     return Status(Code::kAborted,
                   absl::StrCat(address_, ": ", output.empty() ? done.status.message() : output,
                                "\nhint: ", SshHint(ssh_), ", and run this command again"));
@@ -216,8 +216,8 @@ std::string RemoteMachine::UnixTimeText() const {
 }
 
 Status RemoteMachine::Install(const ReleaseFiles& files, const std::string& unlock_key) {
-  return Run({"install_release", files.packages ? "packages" : "archive", kUploadFolder, UnixTimeText(),
-              unlock_key});
+  return Run({"install_release", files.packages ? "packages" : "archive", kUploadFolder,
+              UnixTimeText(), unlock_key});
 }
 
 Status RemoteMachine::Start() { return Run({"start", UnixTimeText()}); }

@@ -22,10 +22,10 @@ struct MachineFacts {
 
   std::string architecture;  // amd64 or arm64
   Kind kind = Kind::kEmpty;
-  std::string release;  // as in ReleaseFiles
-  bool runs_release = false;  // the running swarmd is the installed release
+  std::string release;           // as in ReleaseFiles
+  bool runs_release = false;     // the running swarmd is the installed release
   bool stop_ends_tasks = false;  // the configuration says `on_stop: leave`
-  bool has_options = false;  // whether swarmd has flags, which may override its configuration
+  bool has_options = false;      // whether swarmd has flags, which may override its configuration
   bool in_docker_swarm = false;
   std::string node_id;  // node_id and cluster_id are empty outside a cluster
   std::string cluster_id;

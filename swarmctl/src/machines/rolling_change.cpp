@@ -256,7 +256,8 @@ Status RollingChange::AwaitNodeReady(const std::string& id) {
   return Retry([&]() -> Status {
     SWARM_RETURN_IF_ERROR(ReadNodes());
     SWARM_ASSIGN_OR_RETURN(const pb::Node node, NodeWithId(id));
-    const bool is_reachable = node.manager_status().reachability() == pb::RaftMemberStatus::REACHABLE;
+    const bool is_reachable =
+        node.manager_status().reachability() == pb::RaftMemberStatus::REACHABLE;
     // A manager without an agent never becomes READY, so it is enough that it is reachable.
     const bool ready =
         node.status().state() == pb::NodeStatus::READY || (is_reachable && !node.has_description());

@@ -73,7 +73,7 @@ class RollingChange {
   // The next four maps are keyed by node ID.
   MachineAddresses addresses_;
   std::map<std::string, RemoteMachine> machines_;
-  std::map<std::string, NodeStep> pending_;  // nodes that still need the change
+  std::map<std::string, NodeStep> pending_;     // nodes that still need the change
   std::map<std::string, NodeStep> up_to_date_;  // nodes that have the change
   bool has_waited_for_faults_ = false;
 };

@@ -16,8 +16,8 @@ bool IsReachableRaftMember(const pb::Node& node) {
 
 void SortForUpgrade(std::vector<pb::Node>& nodes) {
   std::ranges::stable_sort(nodes, {}, [](const pb::Node& node) {
-    const bool up =
-        node.has_manager_status() ? IsReachableRaftMember(node) : node.status().state() != pb::NodeStatus::DOWN;
+    const bool up = node.has_manager_status() ? IsReachableRaftMember(node)
+                                              : node.status().state() != pb::NodeStatus::DOWN;
     return std::tuple(up, node.has_manager_status(), node.manager_status().leader(),
                       node.description().hostname());
   });
@@ -31,7 +31,9 @@ Status CheckMajorityWithout(const pb::Node& node, const std::vector<pb::Node>& a
     ++managers;
     if (!IsReachableRaftMember(other)) missing.push_back(other.description().hostname());
   }
-  if (!IsReachableRaftMember(node) || missing.empty() || managers - missing.size() - 1 > managers / 2) return {};
+  if (!IsReachableRaftMember(node) || missing.empty() ||
+      managers - missing.size() - 1 > managers / 2)
+    return {};
   return {Code::kFailedPrecondition,
           "the managers would lose their majority while " + node.description().hostname() +
               " restarts, because these are unreachable: " + Join(missing, ", ") +

@@ -200,7 +200,7 @@ Status Feed::PollAndCompare(News* out) {
   has_begun_ = true;
   std::map<std::string, pb::Object> now;
   const auto add_change = [&](pb::WatchActionKind action, const pb::Object& object,
-                        const pb::Object* before) {
+                              const pb::Object* before) {
     if (is_baseline) return;
     Change& change = out->changes.emplace_back(Change{{}, now_()});
     change.event.set_action(action);

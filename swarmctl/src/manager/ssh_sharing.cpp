@@ -91,7 +91,7 @@ SshSharing::SshSharing(const SshAddress& address)
   std::error_code unknown;
   const std::string network = std::filesystem::read_symlink("/proc/self/ns/net", unknown);
   socket_prefix_ = folder + "/" +
-          ShortDigest(configuration + EnvironmentVariable("SSH_AUTH_SOCK") + network, 24);
+                   ShortDigest(configuration + EnvironmentVariable("SSH_AUTH_SOCK") + network, 24);
   ChooseOptions(configuration);
 }
 

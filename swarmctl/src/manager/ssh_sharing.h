@@ -37,7 +37,8 @@ class SshSharing {
 
   std::vector<std::string> machine_;  // the ssh arguments that name the machine
   std::string target_;
-  std::string socket_prefix_;  // the path prefix of this machine's sockets; empty without a safe folder
+  std::string
+      socket_prefix_;  // the path prefix of this machine's sockets; empty without a safe folder
   std::vector<std::string> options_;
   std::string control_path_;  // empty if the connection is not shared
   bool persists_ = false;

@@ -91,9 +91,9 @@ class Board {
   View view_ = View::kTasks;
   std::size_t sort_column_ = 0;  // the index of the sort column
   bool reversed_ = false;
-  bool show_ended_ = false;       // whether ended tasks are shown too
-  std::size_t first_row_ = 0;  // the first row on the screen
-  std::size_t rows_per_page_ = 1;   // the number of rows that fit on the screen
+  bool show_ended_ = false;        // whether ended tasks are shown too
+  std::size_t first_row_ = 0;      // the first row on the screen
+  std::size_t rows_per_page_ = 1;  // the number of rows that fit on the screen
 };
 
 }  // namespace swarm::ctl

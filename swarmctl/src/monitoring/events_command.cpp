@@ -231,7 +231,8 @@ Status Events(Invocation& run) {
     }
     if (printer.IsOver(began)) return Status::Ok();
     run.Flush();
-    if (!run.environment.pause(feed.listens() ? kEventWatchInterval : kEventPollInterval)) return Status::Ok();
+    if (!run.environment.pause(feed.listens() ? kEventWatchInterval : kEventPollInterval))
+      return Status::Ok();
   }
 }
 

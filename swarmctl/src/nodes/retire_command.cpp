@@ -191,9 +191,9 @@ class Retirement {
                                leave_data_hint);
     }
     const LocalVolume& first = data_.only_copies.front();
-    return RetirementRefused(absl::StrCat(first.volume().name(), " cannot move from node ", name_,
-                                          ": ", first.immovable(),
-                                          "\nhint: copy the data elsewhere first", leave_data_hint));
+    return RetirementRefused(
+        absl::StrCat(first.volume().name(), " cannot move from node ", name_, ": ",
+                     first.immovable(), "\nhint: copy the data elsewhere first", leave_data_hint));
   }
 
   // A new machine may have the node's address by now, so only the certificate identifies the node.

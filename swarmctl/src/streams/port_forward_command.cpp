@@ -146,7 +146,7 @@ class PortForwarder {
     if (!socket) {
       const bool is_temporary = errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
       return is_temporary ? Status::Ok()
-                     : SystemError("cannot accept a connection on " + listener.address);
+                          : SystemError("cannot accept a connection on " + listener.address);
     }
     const int on = 1;
     setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);

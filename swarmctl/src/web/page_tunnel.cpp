@@ -63,7 +63,8 @@ bool AnswersHttp(const base::Fd& socket) {
   pollfd readable{socket.get(), POLLIN, 0};
   char first = 0;
   return send(socket.get(), kRequest.data(), kRequest.size(), MSG_NOSIGNAL) > 0 &&
-         poll(&readable, 1, kProbeTimeoutMilliseconds) == 1 && recv(socket.get(), &first, 1, 0) == 1;
+         poll(&readable, 1, kProbeTimeoutMilliseconds) == 1 &&
+         recv(socket.get(), &first, 1, 0) == 1;
 }
 
 }  // namespace

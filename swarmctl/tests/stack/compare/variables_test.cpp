@@ -99,7 +99,9 @@ TEST(InterpolationTest, ErrorsSayWhatIsWrong) {
 
 TEST(InterpolationTest, RecordsUnsetVariablesThatWereNeeded) {
   Expansion expansion;
-  ASSERT_TRUE(Interpolate("$U ${V} ${W:-$X} ${A:-$Y} ${Z+z} $EMPTY $1", LookUpShellVariable, &expansion).ok());
+  ASSERT_TRUE(
+      Interpolate("$U ${V} ${W:-$X} ${A:-$Y} ${Z+z} $EMPTY $1", LookUpShellVariable, &expansion)
+          .ok());
   EXPECT_THAT(expansion.unset, ElementsAre("U", "V", "X"));
 }
 
@@ -173,8 +175,8 @@ TEST(EnvFileTest, ErrorsNameTheLine) {
 TEST(EnvFileTest, SeesEarlierFilesAndRecordsUnsetVariables) {
   Expansion expansion;
   Variables out = {{"HOST", "db"}};
-  ASSERT_TRUE(ReadEnvFile("URL=tcp://${HOST}\nCUT=ab$cd", "f", EnvFormat::kCompose, LookUpShellVariable,
-                          &expansion, &out)
+  ASSERT_TRUE(ReadEnvFile("URL=tcp://${HOST}\nCUT=ab$cd", "f", EnvFormat::kCompose,
+                          LookUpShellVariable, &expansion, &out)
                   .ok());
   EXPECT_EQ(out, (Variables{{"HOST", "db"}, {"URL", "tcp://db"}, {"CUT", "ab"}}));
   EXPECT_THAT(expansion.unset, ElementsAre("cd"));

@@ -53,7 +53,7 @@ class StackCommandTest : public CommandTest {
   std::map<std::string, pb::Service> services_;
   std::map<std::string, pb::TaskState> states_;  // for tasks that are not RUNNING
   std::vector<std::string> written_;
-  std::string node_;   // the node of all tasks
+  std::string node_;             // the node of all tasks
   std::string failing_service_;  // the manager dies when this service is written
   int conflicts_ = 0;  // the number of writes before which somebody else updates the service
 
@@ -330,7 +330,8 @@ TEST(DefaultTargetTest, IsTheLastOtherReleaseThatConverged) {
   EXPECT_EQ(target({{"a", scaled("1")}, {"b", scaled("1")}, {"b", scaled("3")}}), 1);
   EXPECT_EQ(target({{"b", scaled("1")}, {"b", scaled("2")}, {"b", scaled("3")}}), 2);
   const std::string stopped = scaled("0") + " origin: UPDATE";
-  EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("1")}}), 1) << "a rollback must not stop the service";
+  EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("1")}}), 1)
+      << "a rollback must not stop the service";
   EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("0")}}), 2);
   EXPECT_EQ(target({{"a", scaled("1")}, {"b", stopped}, {"c", scaled("1")}}), 2);
 }
