@@ -18,10 +18,10 @@ using testing::Not;
 class EventsTest : public CommandTest {
  protected:
   // Lets the command run until it has polled this many times.
-  void EndAfter(int looks) {
-    paused_ = [this, looks, count = 0]() mutable {
-      if (between_) between_();
-      return ++count < looks;
+  void EndAfter(int polls) {
+    paused_ = [this, polls, count = 0]() mutable {
+      if (between_polls_) between_polls_();
+      return ++count < polls;
     };
   }
   static pb::WatchMessage Scaled() {
@@ -32,7 +32,7 @@ class EventsTest : public CommandTest {
   }
 
   std::shared_ptr<LiveStream> watch_ = std::make_shared<LiveStream>();
-  std::function<void()> between_;
+  std::function<void()> between_polls_;
 };
 
 TEST_F(EventsTest, ShowsWhatTheManagerReports) {
@@ -44,10 +44,10 @@ TEST_F(EventsTest, ShowsWhatTheManagerReports) {
   EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
   EXPECT_EQ(outcome.out,
             "1970-01-01T02:46:30Z service update s (name=web, replicas.new=3, replicas.old=1)\n");
-  EXPECT_TRUE(manager_->calls.empty()) << "no other question was needed";
+  EXPECT_TRUE(manager_->calls.empty()) << "the Watch stream makes other calls unnecessary";
 }
 
-TEST_F(EventsTest, ChoosesAndFormats) {
+TEST_F(EventsTest, FiltersAndFormatsEvents) {
   const auto shown = [this](std::vector<std::string> flags) {
     watch_ = std::make_shared<LiveStream>();
     watch_->Tell(pb::WatchMessage());
@@ -68,8 +68,9 @@ TEST_F(EventsTest, ChoosesAndFormats) {
   EXPECT_THAT(shown({"--since", "soon"}), HasSubstr("Error: --since must be a time"));
 }
 
-// The log has neither times nor previous versions, and only the ID of a removed object.
-TEST_F(EventsTest, BeginsWithThePast) {
+// The manager's log has no previous versions. For a removed object, it has only the ID, and no
+// time.
+TEST_F(EventsTest, SinceReplaysPastEvents) {
   watch_->Tell(Make<pb::WatchMessage>(R"(
     events { action: WATCH_ACTION_CREATE object { service { id: "s" spec {
       annotations { name: "web" } replicated { replicas: 1 } }
@@ -86,7 +87,7 @@ TEST_F(EventsTest, BeginsWithThePast) {
             "1970-01-01T02:46:30Z service remove s (name=web)\n");
 }
 
-TEST_F(EventsTest, AsksAgainWhereNothingIsReported) {
+TEST_F(EventsTest, PollsAManagerWithoutWatch) {
   for (const char* method : {"Nodes", "Tasks", "Networks", "Secrets", "Configs"}) {
     const std::string name = std::string("List") + method;
     manager_->answers[name] = [](const Payload&) { return Payload::Of(pb::ListNodesResponse()); };
@@ -100,7 +101,7 @@ TEST_F(EventsTest, AsksAgainWhereNothingIsReported) {
   const std::string service = "id: 's' spec { annotations { name: 'web' } replicated { replicas: ";
   Answer("ListServices", Make<pb::ListServicesResponse>("services { " + service +
                                                         "1 } } meta { version { index: 1 } } }"));
-  between_ = [&, step = 0]() mutable {
+  between_polls_ = [&, step = 0]() mutable {
     if (++step == 1) {
       Answer("ListServices",
              Make<pb::ListServicesResponse>("services { " + service +
@@ -113,7 +114,7 @@ TEST_F(EventsTest, AsksAgainWhereNothingIsReported) {
   const std::string out = Run({"events"}).out;
   EXPECT_THAT(out, HasSubstr("service update s (name=web, replicas.new=3, replicas.old=1)\n"));
   EXPECT_THAT(out, HasSubstr("service remove s (name=web)\n"));
-  EXPECT_THAT(out, Not(HasSubstr("create"))) << "it was there before";
+  EXPECT_THAT(out, Not(HasSubstr("create"))) << "the service existed before the command began";
 }
 
 // A screen that types the given keys, and records what was drawn.
@@ -189,8 +190,8 @@ TEST_F(TopTest, SortsAndScrolls) {
   const auto seen = Typed({"r", "rs", "sr", "G", "k"}, {8, 80});
   ASSERT_EQ(seen.size(), 6U);
   EXPECT_THAT(seen[0], HasSubstr("web.4 "));
-  EXPECT_THAT(seen[0], Not(HasSubstr("web.5 "))) << "four rows have room";
-  EXPECT_THAT(seen[1], HasSubstr("web.11 ")) << "the other way round";
+  EXPECT_THAT(seen[0], Not(HasSubstr("web.5 "))) << "only four rows fit";
+  EXPECT_THAT(seen[1], HasSubstr("web.11 ")) << "the order is reversed";
   EXPECT_THAT(seen[4], HasSubstr("Since ^"));
 }
 
@@ -208,7 +209,7 @@ TEST_F(TopTest, FollowsWhatTheManagerReports) {
   ASSERT_EQ(seen.size(), 2U);
   EXPECT_THAT(seen[0], HasSubstr("1 service;"));
   EXPECT_THAT(seen[1], HasSubstr("0 services"));
-  EXPECT_EQ(manager_->calls["ListTasks"], 1) << "it only listens";
+  EXPECT_EQ(manager_->calls["ListTasks"], 1) << "later changes come from the Watch stream";
 }
 
 TEST_F(TopTest, TakesKeysWhileTheLeaderGivesNoUsage) {
@@ -220,7 +221,7 @@ TEST_F(TopTest, TakesKeysWhileTheLeaderGivesNoUsage) {
   const auto seen = Typed(std::vector<std::string>(10), {24, 120});
   ASSERT_EQ(seen.size(), 11U);
   EXPECT_THAT(seen[2], HasSubstr("25.0%"));
-  EXPECT_THAT(seen[10], Not(HasSubstr("25.0%"))) << "old figures are unknown";
+  EXPECT_THAT(seen[10], Not(HasSubstr("25.0%"))) << "outdated figures are shown as unknown";
   EXPECT_EQ(manager_->calls["GetUsage"], 2);
 }
 
@@ -242,7 +243,7 @@ TEST_F(TopTest, AsksForNoMoreThanASampleOfALargeCluster) {
               testing::ElementsAre("t7"));
 }
 
-TEST_F(TopTest, TurnsToASampleWhenTheClusterGrowsAndBackUnderAnEarlierLeader) {
+TEST_F(TopTest, SamplesAGrowingClusterUntilAnOlderLeaderTakesOver) {
   pb::ListTasksResponse many;
   while (many.tasks_size() <= 5000) many.add_tasks()->set_id(std::to_string(many.tasks_size()));
   Answer("ListTasks", many);
@@ -258,7 +259,7 @@ TEST_F(TopTest, TurnsToASampleWhenTheClusterGrowsAndBackUnderAnEarlierLeader) {
   EXPECT_EQ(manager_->calls["GetTaskSummary"], 3);
 }
 
-TEST_F(TopTest, ShowsTheWaysOutForATaskThatWaitsForItsVolume) {
+TEST_F(TopTest, ShowsTheWholeAdviceForATaskThatWaitsForItsVolume) {
   Answer("ListTasks", Make<pb::ListTasksResponse>(R"(tasks { id: "t" service_id: "s" slot: 1
       desired_state: RUNNING status { state: PENDING err: "no suitable node; waiting for volume "
       "data on node beta, which is down: bring it back, import a copy, or forget" } })"));
@@ -276,7 +277,7 @@ TEST_F(TopTest, SaysThatAServiceRunsWithoutItsData) {
   EXPECT_THAT(Run({"top"}).out, HasSubstr("its data is on beta"));
 }
 
-TEST_F(TopTest, PrintsAllOnceElsewhere) {
+TEST_F(TopTest, PrintsAllTablesOnceWithoutATerminal) {
   const std::string out = Run({"top"}).out;
   EXPECT_THAT(out, HasSubstr("Node   Status"));
   EXPECT_THAT(out, HasSubstr("\n\nService  Replicas"));

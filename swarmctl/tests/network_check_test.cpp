@@ -25,8 +25,8 @@ class NetworkCheckTest : public CommandTest {
   static void SetLabel(pb::Node* node, const std::string& label, const std::string& value) {
     (*node->mutable_description()->mutable_engine()->mutable_labels())[label] = value;
   }
-  // The first node reports `members`, which says which nodes hear each other. "c" is a Docker
-  // Engine.
+  // The first node reports `members`, the addresses of the nodes that it gossips with. "c" is a
+  // Docker Engine.
   static pb::ListNodesResponse ThreeNodes(const std::string& members) {
     auto nodes = Make<pb::ListNodesResponse>(Node("a", "10.0.0.1", "") + Node("b", "10.0.0.2", "") +
                                              Node("c", "10.0.0.3", nullptr));
@@ -67,7 +67,7 @@ node5 cannot reach 10.0.0.99: UDP port 7946 is closed; open it from 10.0.0.5 to 
 )");
 }
 
-TEST_F(NetworkCheckTest, NamesAnEngineThatNobodyHears) {
+TEST_F(NetworkCheckTest, NamesAnEngineThatIsMissingFromGossip) {
   auto nodes = ThreeNodes("10.0.0.1 10.0.0.2");
   Answer("ListNodes", nodes);
   const Outcome outcome = Run({"network", "check"});
@@ -82,7 +82,7 @@ TEST_F(NetworkCheckTest, NamesAnEngineThatNobodyHears) {
             "c has not contacted the other nodes yet; ask again in half a minute\n");
 }
 
-TEST_F(NetworkCheckTest, BlamesTheSmallerCircle) {
+TEST_F(NetworkCheckTest, BlamesTheSmallerGossipPartition) {
   auto nodes = ThreeNodes("10.0.0.1");
   SetLabel(nodes.mutable_nodes(1), "swarm.network.members", "10.0.0.2 10.0.0.3");
   Answer("ListNodes", nodes);
@@ -202,7 +202,7 @@ TEST_F(NetworkCheckTest, ManagersAreKnownByTheirOwnAddress) {
   EXPECT_THAT(out, HasSubstr("w cannot reach m: "));
 }
 
-TEST_F(NetworkCheckTest, SpeaksToPrograms) {
+TEST_F(NetworkCheckTest, SupportsTemplatesAndJson) {
   Nodes(Node("a", "10.0.0.1", "10.0.0.2 udp/4789") + Node("b", "10.0.0.2", ""));
   EXPECT_EQ(Run({"network", "check", "--format", "{{.Node}}>{{.Peer}} {{.Fault}}"}).out,
             "a>b udp/4789\n");

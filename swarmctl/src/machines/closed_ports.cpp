@@ -20,7 +20,7 @@ namespace swarm::ctl {
 namespace {
 
 // How long to wait for the measurements. A node reports a fault after about 20 seconds.
-constexpr Duration kUntilPathsAreMeasured = std::chrono::seconds(75);
+constexpr Duration kPathMeasurementTimeout = std::chrono::seconds(75);
 
 struct PathEnd {
   std::string name;
@@ -88,8 +88,8 @@ class FirewallRules {
   std::map<std::tuple<std::string, std::string, std::string>, std::set<std::string>> ports_;
 };
 
-// Includes the VXLAN port. Nodes test the tunnel only once gossip works, so a closed VXLAN port
-// would otherwise show up only in a second round.
+// Returns the gossip ports and the VXLAN port. Nodes test VXLAN only once gossip works, so without
+// it in this list the user would have to open ports twice.
 std::vector<std::string> OverlayPorts(Client& client) {
   const auto cluster = TheCluster(client);
   const std::uint32_t port = cluster.ok() ? cluster->vxlanudpport() : 0;
@@ -206,7 +206,7 @@ void CheckNetworkOf(Invocation& run, const std::vector<RemoteMachine>& added) {
   }
   run.out += "Checking the network between the nodes.\n";
   run.Flush();
-  const SteadyTime end = run.environment.steady() + kUntilPathsAreMeasured;
+  const SteadyTime end = run.environment.steady() + kPathMeasurementTimeout;
   PathFindings found;
   do {
     const auto nodes = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());

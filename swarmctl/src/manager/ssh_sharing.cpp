@@ -20,8 +20,9 @@
 namespace swarm::ctl {
 namespace {
 
-// ssh keeps the first value of each option, so the last three lines are only defaults. `ssh -G`
-// alone prints the same for `ControlMaster no` as for no setting.
+// An ssh configuration that includes the user's, and then sets defaults: ssh keeps the first value
+// of each option. It reveals which options the user has set. Plain `ssh -G` cannot, because it
+// prints the same for `ControlMaster no` as for no setting.
 constexpr std::string_view kWithSharingDefaults =
     "Include ~/.ssh/config\nInclude /etc/ssh/ssh_config\n"
     "ControlMaster auto\nControlPath unset\nControlPersist 60\n";
@@ -52,7 +53,8 @@ std::string SshSetting(const std::string& configuration, const std::string& name
   return configuration.substr(begin, configuration.find('\n', begin) - begin);
 }
 
-// Anyone who can enter the folder can use the logins. Returns "" if another user might be able to.
+// Returns a folder for the sockets that only this user can enter, or "" if there is none. Anyone
+// who can reach the sockets can use the ssh logins.
 std::string PrivateSocketFolder() {
   // Accept only a short, plain path: a socket's path has at most 107 bytes, and ssh splits its
   // options at spaces and colons.
@@ -88,8 +90,8 @@ SshSharing::SshSharing(const SshAddress& address)
   // agent must not get this login, and in another namespace the same address is another machine.
   std::error_code unknown;
   const std::string network = std::filesystem::read_symlink("/proc/self/ns/net", unknown);
-  stem_ = folder + "/" +
-          ShortDigest(configuration + EnvironmentVariable("SSH_AUTH_SOCK") + network, 24);
+  socket_prefix_ = folder + "/" +
+                   ShortDigest(configuration + EnvironmentVariable("SSH_AUTH_SOCK") + network, 24);
   ChooseOptions(configuration);
 }
 
@@ -101,8 +103,8 @@ void SshSharing::ChooseOptions(const std::string& configuration) {
   if (control_path_.empty()) {
     master = SshSetting(defaults, "controlmaster");
     if (master == "false" || SshSetting(defaults, "controlpath").empty()) return;
-    control_path_ = stem_;
-    options_ = {"-oControlMaster=" + master, "-oControlPath=" + stem_};
+    control_path_ = socket_prefix_;
+    options_ = {"-oControlMaster=" + master, "-oControlPath=" + socket_prefix_};
   }
   if (master != "auto") return;
   std::string persist = SshSetting(configuration, "controlpersist");
@@ -126,7 +128,7 @@ void SshSharing::Detach() const {
 }
 
 std::string SshSharing::ForwardedPath() const {
-  return persists_ ? stem_ + ShortDigest(target_, 12) + kForwardedSuffix : "";
+  return persists_ ? socket_prefix_ + ShortDigest(target_, 12) + kForwardedSuffix : "";
 }
 
 bool SshSharing::Forward() const {

@@ -22,8 +22,8 @@ namespace swarm::ctl {
 class Board {
  public:
   void Apply(const Feed::News& news);
-  // For a large cluster: uses the leader's counts, and its sample of tasks instead of all tasks.
-  // They apply until Apply gets news with `anew` set.
+  // Makes the board show the leader's counts and a sample of tasks instead of all tasks, for a
+  // large cluster. The summary applies until Apply gets news with `anew` set.
   void SetSummary(const ::swarmd::v1::GetTaskSummaryResponse& summary);
   const std::map<std::string, pb::Service>& services() const { return services_; }
   const std::map<std::string, pb::Task>& tasks() const { return tasks_; }
@@ -46,7 +46,7 @@ class Board {
     Cell(std::string shown) : text(std::move(shown)), order(text) {}  // implicit on purpose
     Cell(std::string shown, std::string place) : text(std::move(shown)), order(std::move(place)) {}
     std::string text;
-    std::string order;
+    std::string order;  // the sort key
   };
   using Row = std::vector<Cell>;
 
@@ -63,7 +63,7 @@ class Board {
   // Puts the usage of an object before the last cell of its row.
   Row WithUsage(Row row, const std::string& id) const;
   std::vector<std::string> Titles(std::size_t view) const;
-  bool TypeOne(const std::string& key);
+  bool HandleKey(const std::string& key);
   void Switch(std::size_t view);
   std::vector<Row> Rows(View view, WallTime now);
   std::vector<Row> NodeRows();
@@ -89,11 +89,11 @@ class Board {
   std::map<std::string, ::swarmd::v1::NodeUsage> node_usage_;
 
   View view_ = View::kTasks;
-  std::size_t sort_ = 0;  // the index of the sort column
+  std::size_t sort_column_ = 0;  // the index of the sort column
   bool reversed_ = false;
-  bool all_ = false;       // whether ended tasks are shown too
-  std::size_t first_ = 0;  // the first row on the screen
-  std::size_t page_ = 1;   // the number of rows that fit on the screen
+  bool show_ended_ = false;        // whether ended tasks are shown too
+  std::size_t first_row_ = 0;      // the first row on the screen
+  std::size_t rows_per_page_ = 1;  // the number of rows that fit on the screen
 };
 
 }  // namespace swarm::ctl

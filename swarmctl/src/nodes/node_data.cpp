@@ -43,8 +43,8 @@ bool IsSlotVolumeWithoutData(const LocalVolume& copy) {
 // Returns whether this copy holds the data of a task that could run on other nodes.
 bool HoldsDataOfSlot(const LocalVolume& copy) {
   const swarmd::v1::FolderProbe& probe = copy.volume().probe();
-  const bool is_free = copy.volume().kind() == NodeVolume::FOLDER && probe.shared();
-  return copy.state() != LocalVolume::SET_ASIDE && !is_free &&
+  const bool is_shared_folder = copy.volume().kind() == NodeVolume::FOLDER && probe.shared();
+  return copy.state() != LocalVolume::SET_ASIDE && !is_shared_folder &&
          std::ranges::any_of(copy.claims(), [&copy](const LocalVolume::Claim& claim) {
            return std::ranges::count(copy.services(), claim.service()) > 0 &&
                   std::ranges::any_of(claim.slots(), [](std::uint64_t slot) { return slot != 0; });
@@ -57,7 +57,7 @@ bool WasLeftBehind(const LocalVolume& copy) {
   });
 }
 
-bool GoesAlongWithDrain(const LocalVolume& copy) {
+bool ShouldMoveOnDrain(const LocalVolume& copy) {
   return copy.state() != LocalVolume::SET_ASIDE && copy.immovable().empty() &&
          (!copy.claims().empty() || !copy.services().empty());
 }
@@ -73,7 +73,8 @@ bool IsOnlyOfUseOnItsNode(const LocalVolume& copy) {
          });
 }
 
-// `written` has the paths that services mount writable.
+// Returns whether removing the node would lose data in this copy. `written` has the paths that
+// services mount writable.
 bool HasDataToLose(const LocalVolume& copy, const std::set<std::string>& written, bool is_up) {
   const NodeVolume& volume = copy.volume();
   if (copy.state() == LocalVolume::SET_ASIDE || IsOnlyOfUseOnItsNode(copy) ||
@@ -111,7 +112,7 @@ Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std:
   // A warning means that the list may be incomplete, so refuse.
   if (!found.warnings().empty()) return Status(Code::kFailedPrecondition, found.warnings(0));
   const std::vector<LocalVolume> copies = ExistingCopies(found);
-  // Look for immovable data before any task is stopped.
+  // Fail on immovable data now, before a move stops any task.
   for (const LocalVolume& copy : copies) {
     // A preexisting folder may exist on other nodes too.
     if (!HoldsDataOfSlot(copy) || copy.volume().preexisting()) continue;
@@ -123,7 +124,7 @@ Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std:
                                                         : copy.immovable()));
   }
   for (const LocalVolume& copy : copies) {
-    if (!GoesAlongWithDrain(copy) || !tried->insert(copy.volume().name()).second) continue;
+    if (!ShouldMoveOnDrain(copy) || !tried->insert(copy.volume().name()).second) continue;
     swarmd::v1::MoveLocalVolumeRequest request;
     request.set_name(copy.volume().name());
     request.set_node_id(node.id());
@@ -227,7 +228,8 @@ void WarnOfDrainedData(Invocation& run, const pb::Node& node) {
   std::erase_if(copies, IsSlotVolumeWithoutData);
   NameDataLeft(run, "Warning: this data stays on the drained node:", copies);
   const bool needed = std::ranges::any_of(copies, HoldsDataOfSlot);
-  // Also advise on left-behind data: the scheduler may have placed the tasks elsewhere already.
+  // Give the advice for left-behind data too, because the scheduler may already have placed the
+  // tasks on other nodes.
   if (!needed && std::ranges::none_of(copies, WasLeftBehind)) return;
   if (!needed || !ClusterKeepsData(run.client)) {
     run.err +=

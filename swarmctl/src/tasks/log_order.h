@@ -1,4 +1,4 @@
-// Sorts the log messages of several tasks by time. They arrive one task after the other.
+// Sorts the log messages of several tasks by time. Unsorted, they arrive grouped by task.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 namespace swarm::ctl {
 
 struct TaskOfReplica {
-  std::string replica;  // the same for all tasks that have followed each other in one place
+  std::string replica;  // identifies the slot, or the node for a global service
   bool is_old = false;  // the task has ended, and was replaced or removed
 };
 
@@ -22,10 +22,10 @@ struct TaskOfReplica {
 // if the task's clock jumped, and the pieces of one line stay together. Threading: one thread.
 class LogOrder {
  public:
-  void KeepOnlyLast(std::size_t count) { last_ = count; }
+  void KeepOnlyLast(std::size_t count) { line_limit_ = count; }
   // Keeps the lines of old tasks only until their replica has `count` lines. Lines that were
   // already taken count too.
-  void KeepOnlyLastOfReplica(std::size_t count) { last_of_replica_ = count; }
+  void KeepOnlyLastOfReplica(std::size_t count) { line_limit_per_replica_ = count; }
   // Returns false once the buffer is full.
   bool Add(pb::LogMessage message, TaskOfReplica task);
   // Removes and returns all buffered messages, oldest first.
@@ -38,13 +38,13 @@ class LogOrder {
   using Time = std::pair<std::int64_t, std::int32_t>;
   struct Source {
     Time latest;
-    bool in_line = false;
+    bool in_line = false;  // the last message did not end its line
   };
   std::map<std::string, Source> sources_;  // by task and stream
   std::vector<std::pair<Time, pb::LogMessage>> held_;
   std::size_t bytes_ = 0;
-  std::optional<std::size_t> last_;
-  std::optional<std::size_t> last_of_replica_;
+  std::optional<std::size_t> line_limit_;
+  std::optional<std::size_t> line_limit_per_replica_;
   std::map<std::string, TaskOfReplica> tasks_;  // by ID
   std::map<std::string, std::size_t> lines_;    // by replica
 };
