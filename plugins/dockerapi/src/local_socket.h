@@ -20,8 +20,7 @@ inline constexpr SettingDescriptor kTaskSocketSetting = {
     "auto",
     "Whether containers of tasks that mount /var/run/docker.sock get this API in place of the "
     "engine's. auto: with version 2 or 3, or if `engine` is set. Tasks that ask for a viewer's "
-    "socket "
-    "get it unless this is never.",
+    "socket get it unless this is never.",
     0,
     0,
     "auto,always,never"};

@@ -11,7 +11,7 @@ inline Status NoGateway() {
   return {Code::kFailedPrecondition,
           "this manager or the leader serves no domains\n"
           "hint: both must be swarmd 0.3 or later, and 0.4 for `logs` and `trust`, with version 2 "
-          "or 3, or with {use: gateway} in plugins.components"};
+          "or 3 of the defaults, or with {use: gateway} in plugins.components"};
 }
 
 template <class Response, class Request>

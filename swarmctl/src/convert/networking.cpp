@@ -100,8 +100,8 @@ Status ConvertNetworking(Conversion& all, ServiceDraft& service) {
         "both services on one network";
     // Such a service often must reach the internet only through the other service's VPN.
     if (all.stack.follows_compose) return mode.Error(service.Path("network_mode") + why);
-    all.Warn(mode,
-             service.Path("network_mode") + " has no effect, and is refused with version 3" + why);
+    all.Warn(mode, service.Path("network_mode") +
+                       " has no effect, and is refused with version 3 of the defaults" + why);
   } else if (!mode.text().empty()) {
     return ConvertNetworkMode(all, mode, service);
   }
