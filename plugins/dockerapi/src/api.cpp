@@ -59,7 +59,7 @@ Async<bool> EnginesLackContainer(Api& api, const RouteTarget& target,
 }
 
 // Returns the engines' response, unless they lack the container or cannot be reached for a GET. In
-// those cases, answers for the task's container of that name.
+// those cases, answers with the task route, if a task has a container of that name.
 AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> engine_response) {
   Call call = asked;
   const bool missing = engine_response.ok() ? engine_response->status == 404

@@ -51,7 +51,8 @@ struct Api {
   // Stops accepting connections. Call it before a response after which the node restarts all
   // plugins, so that further requests wait for the new server.
   std::function<void()> stop_accepting = {};
-  // An Api for the same node without engines and attachments, for callers that are not admins.
+  // The Api for callers that are not admins. It has no engines, and attaches no containers to
+  // overlay networks.
   const Api* without_engines = nullptr;
   access::Caller caller = {access::Caller::Kind::kSocket, "", "@", "", access::Role::kAdmin};
   // Whether the request needs its own audit record, because it changes something or is refused
@@ -60,7 +61,8 @@ struct Api {
   OwnContainers own = {};
   // Returns a loop for work that may block.
   std::function<Loop&()> aside = {};
-  // Null without the `images` plugin. It does not check rights; see ServesStoredImages.
+  // Null without the `images` plugin. It checks no rights, so routes must first ask
+  // ServesStoredImages whether the caller may use it.
   images::LocalImages* images = nullptr;
 };
 
@@ -102,7 +104,7 @@ Routes MembershipRoutes();     // swarm/: init, join, leave and unlock
 Routes RegistryRoutes();       // swarm/: /distribution and /auth
 // The other routes of swarm/.
 std::vector<Routes> SwarmRoutes();
-// tasks/: these answer for the containers and exec instances that no engine has.
+// The routes of tasks/ that answer for the containers and exec instances that no engine has.
 Routes TaskContainerRoutes();
 std::vector<const Route*> AllRoutes();
 

@@ -104,7 +104,7 @@ void ApiServer::RouteRequest(Request& head, std::function<void(http::Route)> go)
     if (head.path != "/_ping") RecordRequest(api_->recorder, client->caller, head, refusal);
     return go({.refusal = refusal});
   }
-  // This is checked here because the request may go to an engine unread.
+  // Check the filters here, because the request may go to an engine without being parsed.
   const Status filters = Filters::CheckNotBlank(head.Query("filters"));
   if (!filters.ok()) return go({.refusal = WithApiHeaders(ErrorResponse(filters))});
   if (!IsForEngines(head)) return go({});

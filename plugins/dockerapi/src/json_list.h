@@ -1,4 +1,4 @@
-// Writes the many messages of a list as Docker's JSON.
+// Writes the messages of a long list as Docker's JSON.
 #pragma once
 
 #include <cstddef>

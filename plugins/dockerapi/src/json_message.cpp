@@ -38,7 +38,7 @@ Status InsideField(std::string_view name, const Json& part, const Status& status
   return {status.code(), std::string(name) + between + status.message()};
 }
 
-// The options of a tmpfs have this form.
+// The options of a tmpfs are a list of lists of strings.
 bool IsListOfLists(const Json& json) {
   return json.is_array() && std::ranges::all_of(json, [](const Json& list) {
            return list.is_array() &&

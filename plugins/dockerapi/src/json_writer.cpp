@@ -81,7 +81,8 @@ std::vector<CompiledField> CompileShape(const Descriptor& type, const Shape& sha
   return out;
 }
 
-// The result depends only on constants, so all instances of the plugin share it.
+// Compiles each shape once. The result depends only on constants, so all instances of the plugin
+// share the cache.
 const std::vector<CompiledField>& CompiledShape(const Descriptor& type, const Shape& shape) {
   static std::mutex mutex;
   static std::map<std::pair<const Field*, const Descriptor*>, std::vector<CompiledField>> all;

@@ -70,8 +70,8 @@ Result<std::unique_ptr<LocalSocket>> LocalSocket::Create(InstanceContext& contex
 
   const Settings& settings = context.settings();
   const bool version2 = ConfigVersionOf(context) >= 2;
-  // With an engine behind it, this socket can also answer everything that tasks would ask the
-  // engine.
+  // If the node has an engine, tasks lose nothing by getting this socket in place of the engine's,
+  // because it forwards their requests.
   const std::string& engine = settings.GetString("engine");
   const bool has_engine = !engine.empty() && engine != "auto";
   const std::string& for_tasks = settings.GetString("task_socket");

@@ -16,7 +16,8 @@ namespace swarm::engine_pool {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// Describes an engine that is about to become a node. labels.h explains hosts and claims.
+// Describes an engine that is about to become a node. An engine's *host* is the node that runs the
+// engine's worker. A node becomes the host by writing a new *claim* (labels.h).
 struct JoinRequest {
   std::string address;
   std::string claim;
@@ -44,8 +45,8 @@ class EngineRegistry {
 
   virtual ~EngineRegistry() = default;
   virtual void Begin() = 0;
-  // Adds the engines in this node's own lists. `complete` says that all of the lists have been
-  // read.
+  // Adds the engines that this node's configuration lists (sources.h). `complete` says that all of
+  // the lists have been read.
   virtual void Offer(const Lists& lists, bool complete) = 0;
   // Makes this node the host of an engine, unless another node has claimed the engine first.
   virtual void Claim(const std::string& address) = 0;

@@ -1,5 +1,5 @@
-// Probes one engine that this node hosts, and runs a worker for the engine as long as it answers.
-// The decisions are made in supervision.h.
+// Probes one engine that this node hosts, and runs a worker node for the engine inside swarmd as
+// long as the engine answers. The decisions are made in supervision.h.
 #pragma once
 
 #include <functional>
@@ -30,7 +30,7 @@ class EngineSupervisor : public std::enable_shared_from_this<EngineSupervisor> {
     EngineRegistry& registry;
     Logger logger;
     std::string folder;  // has one state folder per worker, named after its claim
-    // See DuplicateOf.
+    // Returns another address that already owns this engine, or "" (DuplicateOf in takeover.h).
     std::function<std::string(const std::string& address, const std::string& engine_id)> duplicate;
     // Called when the labels of an engine may have changed.
     std::function<void(const std::string& address)> changed;

@@ -71,7 +71,7 @@ Status OfferOne(Transaction& tx, const std::string& worker, const std::string& a
     taken->push_back(address);
     return Status::Ok();
   }
-  // Add the worker to `hosts` only if the record came from the lists of workers.
+  // Add the worker to `hosts` only if the record was created from the settings of a worker.
   if (LabelOf(*record, kSource) != kWorkersLists) return Status::Ok();
   hosts.insert(worker);
   auto changed = std::make_shared<pb::Resource>(*record);

@@ -1,5 +1,6 @@
-// The changes that workers may make to the list of engines, as transactions on the leader. Each
-// function refuses a change that the engine's record does not permit to the worker.
+// The changes that workers which host engines may make to the list of engines, as transactions on
+// the leader. Each function refuses a change that the engine's record does not permit to the
+// worker.
 #pragma once
 
 #include <string>
@@ -19,7 +20,8 @@ Result<std::shared_ptr<const pb::Resource>> FindClaimed(const Reader& reader,
                                                         const std::string& worker,
                                                         const own::ClaimedEngine& engine);
 
-// `new_id` generates IDs. `taken` receives the value of OfferEnginesResponse.taken.
+// `new_id` generates IDs. `taken` receives the offered unix sockets whose paths already name
+// engines of other nodes.
 Status OfferEngines(Transaction& tx, const std::string& worker,
                     const own::OfferEnginesRequest& request,
                     const std::function<std::string()>& new_id, std::vector<std::string>* taken);

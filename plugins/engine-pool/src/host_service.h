@@ -1,5 +1,5 @@
-// The leader's side of workers that host engines. It answers their calls, and frees the engines of
-// unreachable workers.
+// The leader's side of workers that host engines. It answers their calls, and takes the engines
+// from unreachable workers, so that other nodes can claim them.
 #pragma once
 
 #include <functional>
@@ -80,7 +80,7 @@ class HostService final : public ComponentLogic {
   std::set<std::string> freeing_;                // workers whose engines are being taken from them
   // Since when each engine has had no host, by address.
   std::map<std::string, SteadyTime> unclaimed_since_;
-  // The IP addresses of the engines that workers host.
+  // The IP addresses of the engines that workers host, by the engine's node ID.
   std::map<std::string, std::string> address_by_node_;
   std::map<std::string, PendingCertificate> pending_certificates_;  // by node ID
   std::map<std::string, PendingRemoval> pending_removals_;          // by node ID

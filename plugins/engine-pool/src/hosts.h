@@ -1,5 +1,6 @@
-// Tracks which engine hosts are alive, from the view of any manager. The leader frees the engines
-// of an unreachable worker much sooner (host_service.h), unless the leader is a Docker Engine.
+// Lets any manager track whether the nodes that host engines are alive. The leader frees the
+// engines of an unreachable worker much sooner (host_service.h), unless the leader is a Docker
+// Engine.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,5 @@
-// The registry of a manager, which reads and writes the list of engines over its own control API.
+// The EngineRegistry on a manager. It reads and writes the list of engines through the manager's
+// own control API.
 #pragma once
 
 #include <functional>

@@ -42,7 +42,7 @@ class Pool {
 
   void OnSource(const std::string& source, const Addresses& engines);
   void OnRecords(const EngineRegistry::All& all);
-  // See HostFacts::waited for `waited`.
+  // `waited` says that the delay that lets other nodes claim the engine first is over.
   void Reconcile(const std::string& address, const pb::Resource& record, bool waited);
   void Supervise(const std::string& address, const pb::Resource& record);
   void StopSupervisor(const std::string& address, StopReason reason);

@@ -52,7 +52,8 @@ Result<EngineInfo> Preflight(const nlohmann::json& info, WallTime now) {
   if (const std::string os = Text(info, "OSType"); !os.empty() && os != "linux") {
     return Status(Code::kFailedPrecondition, "it runs containers of " + os + ", not of linux");
   }
-  // The engine would run the tasks of two schedulers that know nothing of each other.
+  // Refuse an engine that is in a swarm already. It would run the tasks of two schedulers that know
+  // nothing of each other.
   const auto swarm = info.find("Swarm");
   if (swarm != info.end() && swarm->is_object() && Text(*swarm, "LocalNodeState") == "active") {
     return Status(Code::kFailedPrecondition,

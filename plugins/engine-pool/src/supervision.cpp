@@ -10,7 +10,7 @@ namespace swarm::engine_pool {
 namespace {
 
 constexpr Duration kProbeInterval = std::chrono::seconds(3);
-// An inspection costs the engine much more than a ping.
+// Most probes only ping the engine, because an inspection (GET /info) costs it much more.
 constexpr int kProbesPerInspection = 20;
 constexpr Backoff kProbeBackoff(std::chrono::seconds(1), std::chrono::seconds(15));
 // A worker is kept for this long while probes fail. Its node counts as down after another fifteen

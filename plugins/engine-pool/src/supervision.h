@@ -1,5 +1,6 @@
 // The supervision of one engine as a pure step function: when the engine is probed, and when its
-// worker starts and ends. EngineSupervisor carries the actions out.
+// worker (the node that swarmd runs for the engine) starts and ends. EngineSupervisor carries the
+// actions out.
 #pragma once
 
 #include <optional>
@@ -64,7 +65,7 @@ enum class SupervisionAction : unsigned char {
   kOpenProbe,    // ends with kProbeOpened
   kPing,         // ends with kProbed
   kInspect,      // ends with kProbed
-  kCloseProbe,   // cancels the four actions above, whose events then do not come
+  kCloseProbe,   // cancels the four actions above; their events never arrive
   kAdmit,        // ends with kAdmitted
   kStartWorker,  // ends with kWorkerStarted
   kEndWorker,    // ends with kWorkerGone

@@ -20,7 +20,8 @@ TakeoverAction NextTakeover(const pb::Resource& record, const HostFacts& facts) 
   const bool preferred = facts.manager || !HostsOf(record).empty();
   if (remote ? preferred : facts.has_socket) return TakeoverAction::kClaim;
   if (!facts.waited) return TakeoverAction::kWaitForOthers;
-  // If no node has the socket, the engine still needs a host, which reports the missing socket.
+  // No other node has claimed the engine during the wait. Even an engine whose socket no node has
+  // needs a host, so that the missing socket is reported.
   return remote || preferred ? TakeoverAction::kClaim : TakeoverAction::kNothing;
 }
 

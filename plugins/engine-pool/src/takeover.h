@@ -36,9 +36,9 @@ TakeoverAction NextTakeover(const pb::Resource& record, const HostFacts& facts);
 std::optional<StopReason> ReasonToStop(const EngineRegistry::All& all, const std::string& address,
                                        const std::string& claim);
 
-// Returns another address that owns this engine, or "". Of two addresses of one engine, the first
-// that became a node keeps the engine, even while the engine does not answer there. `served`
-// returns the ID of the engine for which this node runs a worker at an address.
+// Returns another address that owns this engine, or "". If an engine has two addresses, the address
+// that became a node first owns it, even while the engine does not answer there. `served` returns
+// the ID of the engine for which this node runs a worker at an address.
 std::string DuplicateOf(const EngineRegistry::All& all, const std::string& address,
                         const std::string& engine_id,
                         const std::function<std::string(const std::string&)>& served);

@@ -22,8 +22,8 @@ void WorkerPool::BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> 
   if (loop_) return;
   node_ = node;
   managers_ = std::move(managers);
-  // Remove keys left by a crash. The worker may have lost its permission meanwhile without being
-  // told.
+  // Remove the engines' TLS keys that a crash may have left behind. The worker may have lost its
+  // permission meanwhile without being told.
   RemoveFolder();
 }
 

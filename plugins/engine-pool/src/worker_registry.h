@@ -1,4 +1,5 @@
-// The registry of a worker, which asks the leader (swarmd/v1/engine_hosts.proto).
+// The EngineRegistry on a worker. It reads and changes the list of engines by calling the leader
+// (swarmd/v1/engine_hosts.proto).
 #pragma once
 
 #include <functional>

@@ -12,7 +12,8 @@ namespace pb = ::docker::swarmkit::v1;
 
 using privileges::Allowance;
 
-// Adds Privileged, Devices and DeviceRequests to a HostConfig. The task must have passed Check.
+// Adds Privileged, Devices and DeviceRequests to a HostConfig. The task must have passed
+// Allowance::Check.
 void AddPrivileges(const pb::Task& task, nlohmann::json* host_config);
 
 }  // namespace swarm::executor_docker

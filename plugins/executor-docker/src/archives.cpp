@@ -149,8 +149,9 @@ class ArchiveChannel final : public task_io::Channel {
 
   Result<std::size_t> Send(std::string_view data, task_io::Waits& /*waits*/) override {
     const std::lock_guard lock(transfer_->mutex);
-    // After a success, only the padding at the archive's end can follow.
     if (!upload_ || (transfer_->outcome && !transfer_->outcome->ok())) return TakesNoInput();
+    // The engine has already accepted the archive. The remaining input is only tar padding, so
+    // discard it.
     if (transfer_->outcome) return data.size();
     if (!transfer_->bytes.empty()) return std::size_t{0};
     transfer_->bytes = data;

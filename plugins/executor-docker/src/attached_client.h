@@ -17,8 +17,8 @@ class AttachedClient {
       : terminal(size), takes_input(input) {}
 
   // Sets the exit code, or the reason why there is none. Only the first call counts. The stream
-  // cannot ask the engine, because the container may be removed before a slow client has read all
-  // output.
+  // cannot ask the engine for the exit code, because the container may be removed before a slow
+  // client has read all output.
   void SetOutcome(Result<int> outcome) {
     const std::lock_guard lock(mutex_);
     if (!outcome_) outcome_.emplace(std::move(outcome));

@@ -10,7 +10,7 @@
 namespace swarm::executor_docker {
 namespace {
 
-// The pauses between attempts to open a gate that does not wait at its pipe yet.
+// The pauses between attempts to open the gate, while its program is not yet reading its pipe.
 constexpr Backoff kGatePauses(std::chrono::milliseconds(5), std::chrono::seconds(1));
 // A busy engine may report a container as running for this long after its process has exited.
 constexpr Duration kEngineLag = std::chrono::seconds(10);

@@ -19,7 +19,7 @@ namespace {
 constexpr Duration kVolumeListTimeout = std::chrono::seconds(10);
 constexpr Duration kWritersTimeout = std::chrono::seconds(2);
 constexpr int kMostForeignWriters = 8;
-// The engine deletes the files before it answers.
+// This timeout is long, because the engine deletes a volume's files before it answers.
 constexpr Duration kVolumeRemovalTimeout = std::chrono::hours(1);
 
 // Recognizes anonymous volumes by their names, because older engines do not label them.
@@ -224,10 +224,10 @@ Async<Result<std::vector<ContainerRow>>> EngineVolumes::AskUsers(std::string nam
   co_return ParseContainerList(*body);
 }
 
-// Corrects each probe's list of processes that write to the folder, using the engine's containers.
-// That list comes from the kernel, which cannot tell tasks from other containers, and misses a
-// container that is about to be restarted. If the engine does not answer, the kernel's list is
-// kept.
+// Each probe describes one folder, and lists the processes that write to it. This function corrects
+// that list with the engine's containers. The list comes from the kernel, which cannot tell tasks
+// from other containers, and misses a container that is about to be restarted. If the engine does
+// not answer, the kernel's list is kept.
 Async<std::vector<FolderProbe>> EngineVolumes::AskWriters(std::vector<std::string> paths,
                                                           std::vector<FolderProbe> probes) {
   engine::Request request = engine::Request::Get("/containers/json").Within(kWritersTimeout);

@@ -1,5 +1,5 @@
-// The volumes of the engine. Its API has no call for their files, so sizes and archives need an
-// engine on this machine. Threading: [loop].
+// The volumes of the engine. The engine's API cannot access a volume's files, so measuring and
+// copying volumes work only if the engine is on this machine. Threading: [loop].
 #pragma once
 
 #include <map>

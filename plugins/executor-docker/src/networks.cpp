@@ -143,7 +143,8 @@ Async<bool> Core::RemoveNetworks(Handle& handle) {
   co_return true;
 }
 
-// The engine completes a cancelled creation, so a network may appear after its task is gone.
+// Sweeps repeatedly for about a minute. The engine completes even a cancelled creation, so a
+// network may appear after its task is gone.
 Async<bool> Core::SweepLateNetworks() {
   for (Duration pause = std::chrono::seconds(1); pause < std::chrono::minutes(1); pause *= 2) {
     (void)co_await Pause(scope_, pause);
@@ -152,7 +153,7 @@ Async<bool> Core::SweepLateNetworks() {
   co_return true;
 }
 
-// Removes the unneeded networks that this node has created, also before a restart.
+// Removes the unneeded networks that this node has created, including those from before a restart.
 Async<bool> Core::SweepNetworks() {
   NetworkLook look = co_await ListNetworks("label", std::string(kLabelNodeId) + "=" + node_id_);
   if (!look.reply.ok()) co_return false;

@@ -1,4 +1,5 @@
-// Decides which of the engine's images a task runs if the leader has pinned its service's tag.
+// Decides which of the engine's images a task runs if the leader has pinned its service's tag. The
+// *pin* is the digest that the leader stores for the tag, so that all tasks run the same image.
 #include <memory>
 #include <string>
 #include <utility>

@@ -59,7 +59,8 @@ void Reduce(const Reserved& others, std::int64_t overcommit, pb::Resources* reso
   resources->set_memory_bytes(left(resources->memory_bytes(), others.memory_bytes));
 }
 
-// Sums the limits of the other containers. A container that exits meanwhile is skipped.
+// Sums the limits of the containers that are not this node's tasks. A container that exits
+// meanwhile is skipped.
 Async<Reserved> Core::AskOthers() {
   Reserved all;
   engine::Request list = engine::Request::Get("/containers/json");

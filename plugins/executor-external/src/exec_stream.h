@@ -1,4 +1,4 @@
-// A command that the program runs in a task.
+// Asks the executor's external program to run a command in a task.
 #pragma once
 
 #include <memory>

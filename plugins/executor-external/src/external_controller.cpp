@@ -72,7 +72,7 @@ Result<wire::Task> ExternalController::MessageToSend() const {
 
 void ExternalController::Finish(StepResult result) {
   OnInterrupt();
-  // The task has exited, or will never run.
+  // Free the task's resources if it has exited or will never run.
   if (result.exit_code || (!result.status.ok() && !result.temporary))
     resources_->Release(request_.id(), [] {});
   End(std::move(result));
@@ -275,8 +275,8 @@ void ExternalController::EndStop(const Status& error) {
   if (error.code() == Code::kNotFound) tasks_->Forget(request_.id());
   UpdateContainerStatus();
   if (!error.ok() && error.code() != Code::kNotFound) return Finish(StepResult::Retry(error));
-  // Wait for the release. An interrupted start may still be about to connect the task, and that
-  // must happen before the agent disconnects the task.
+  // Wait until the task's resources are released. An interrupted start may still be about to
+  // connect the task, and that must happen before the agent disconnects the task.
   resources_->Release(request_.id(), Resume([this] { Finish(StepResult::Ok()); }));
 }
 

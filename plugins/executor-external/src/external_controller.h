@@ -16,9 +16,9 @@
 
 namespace swarm::executor_external {
 
-// No operation fails permanently because the program is down: the agent retries the operation, and
-// Wait retries its own call. A task is given up only if the program has crashed or hung several
-// times during that task's Prepare or Start.
+// An outage of the executor's external program does not fail an operation permanently: the agent
+// retries the operation, and Wait retries its own call. A task is given up only if the program has
+// crashed or hung several times during that task's Prepare or Start.
 class ExternalController final : public ControllerBase,
                                  public LogSource,
                                  public UsageSource,

@@ -1,4 +1,5 @@
-// Asks the program to check the health of one task, for as long as this object exists.
+// Asks the executor's external program to check the health of one task, for as long as this object
+// exists.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,5 @@
-// Tracks the tasks that the program has, and removes the tasks that are no longer wanted.
+// Tracks the tasks that the executor's external program has, and removes the tasks that are no
+// longer wanted.
 #pragma once
 
 #include <map>

@@ -52,7 +52,7 @@ class LogStream : public std::enable_shared_from_this<LogStream> {
     if (!next.ok() || !*next) return Finish(next.status());
     const auto line = Program::Parse<wire::LogLine>("Logs", **next);
     if (!line.ok()) return Finish(line.status());
-    // The agent resumes by time, so times must not go back.
+    // The agent resumes reading at a timestamp, so timestamps must never decrease.
     time_ = std::max(time_, line->time());
     const std::string& data = line->data();
     for (std::size_t at = 0; time_ >= request_.since() && at < data.size(); at += kLongestPiece) {

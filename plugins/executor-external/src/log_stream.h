@@ -1,4 +1,4 @@
-// Reads the logs of one task from the program, one line at a time.
+// Reads the logs of one task from the executor's external program, one line at a time.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Serves swarmd.v1.Plugins: the list of this node's programs, and their restart.
+// Serves swarmd.v1.Plugins: lists and restarts the programs of this node's external executors.
 #pragma once
 
 #include <map>

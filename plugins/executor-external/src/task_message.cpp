@@ -217,7 +217,7 @@ Status RefuseRemainingFields(pb::TaskSpec rest) {
   rest.clear_force_update();
   rest.clear_resource_references();
   rest.mutable_resources()->clear_reservations();
-  // These values mean the default behaviour.
+  // The values below only ask for the default behaviour, so accept them.
   pb::ContainerSpec* container = rest.mutable_container();
   if (container->isolation() == pb::ContainerSpec::ISOLATION_PROCESS) container->clear_isolation();
   const std::string& driver = rest.log_driver().name();

@@ -15,7 +15,8 @@ namespace swarm::executor_external {
 
 namespace wire = ::swarmd::executor::v1;
 
-// A program must declare that it applies a field of Task with this number or a higher one.
+// Fields of Task from this number on are optional: the executor's program must declare each such
+// field that it applies.
 inline constexpr int kFirstOptionalField = 16;  // a field number of Task
 
 // The paths of the resources that the node provides to tasks.
@@ -29,7 +30,7 @@ struct TaskPaths {
   std::string Root(const std::string& id) const { return Mounts(id) + "/root"; }
 };
 
-// A mount that becomes an entry of Task.volumes if the program names that field.
+// A mount that becomes an entry of Task.volumes if the program declares that field.
 struct PlannedVolume {
   int mount = 0;  // its index in Task.mounts
   std::string path;

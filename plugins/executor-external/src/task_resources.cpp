@@ -132,7 +132,8 @@ void TaskResources::ProvideVolumes(pb::Task task, TaskPlan plan, Function<void(S
   });
 }
 
-// The copy is moved into place only when it is complete, so no task sees a partial volume.
+// Creates a volume, and fills a new volume from the image. The copied files are moved into place
+// only when they are complete, so no task sees a partial volume.
 Status TaskResources::CreateVolume(const std::string& id, const PlannedVolume& planned,
                                    const std::string& target) {
   if (planned.borrowed) return Status::Ok();
@@ -193,7 +194,8 @@ Status TaskResources::FindNamespace(const std::string& id, int pid) {
 
 void TaskResources::ProvideNetwork(pb::Task task, std::string hostname,
                                    Function<void(Result<pb::PortStatus>)> done) {
-  // Many servers look up their own name before they listen.
+  // Put the hostname into the task's hosts file, because many servers look up their own name before
+  // they listen.
   pb::Task named = task;
   named.mutable_spec()->mutable_container()->set_hostname(std::move(hostname));
   auto write = [this, named = std::move(named),

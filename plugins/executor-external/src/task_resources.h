@@ -1,5 +1,5 @@
-// The resources that the node provides to a program's tasks: network namespaces, images and
-// volumes.
+// The resources that the node provides to the tasks of an external executor: network namespaces,
+// images and volumes.
 #pragma once
 
 #include <memory>

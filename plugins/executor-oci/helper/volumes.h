@@ -12,9 +12,9 @@ namespace swarm::executor_oci {
 bool CoversKernelFiles(const std::string& target);
 inline constexpr const char* kMisplacedVolume = "a volume cannot be at /, /dev or in /proc";
 
-// Mounts the volume's device, fills the volume from the image if it is empty or has only another
-// image's files, and opens the volume or its subpath as `place->tree`. Call it in the bundle, once
-// the image is mounted. Returns an error message, or "".
+// Mounts the volume's device, fills the volume from the image if the volume is empty or holds only
+// files that were copied from another image, and opens the volume or its subpath as `place->tree`.
+// Call it in the bundle, once the image is mounted. Returns an error message, or "".
 std::string PrepareVolume(const supervisor::Plan& plan, const std::string& task_folder,
                           supervisor::Place* place);
 // Call it when the container has exited. The slot's next task may then refill the volumes from its

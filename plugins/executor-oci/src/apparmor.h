@@ -16,7 +16,8 @@ class AppArmor {
   // [blocking] Loads the profile if the machine has AppArmor, and warns if that fails. `parser` is
   // the path of apparmor_parser, or empty.
   void Start(std::string parser, Logger logger);
-  // [any] See defaults::ConfinesEveryContainer.
+  // [any] Sets whether the profile also applies to containers with bind mounts or added
+  // capabilities.
   void ConfineEveryContainer(bool every) { every_container_ = every; }
   // [loop] Returns the name of the loaded profile for this container, or "" if it gets none.
   std::string ProfileFor(const pb::ContainerSpec& spec, bool privileged);

@@ -29,7 +29,7 @@ struct ContainerHost {
   std::string seccomp_profile;               // the file's text
   privileges::Allowance allowance;
   images::Images* images = nullptr;
-  // the version of the cluster's defaults, as a manager last reported it
+  // The version of the cluster's defaults, as a manager last reported it.
   std::atomic<int> defaults{1};
   mutable AppArmor apparmor;
   // Caches the default profile's filter for each set of capabilities. [loop]

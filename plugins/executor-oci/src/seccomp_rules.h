@@ -1,5 +1,5 @@
-// How Docker's default seccomp profile differs from the distribution's. `rules` is the array
-// `syscalls`. Both functions throw if a member has the wrong type.
+// How Docker's default seccomp profile differs from the profile that the Linux distribution ships.
+// `rules` is the array `syscalls`. Both functions throw if a member has the wrong type.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

@@ -82,7 +82,7 @@ Async<Result<pb::Network>> Attachments::LookUpNetwork(const std::string& name) {
     co_return *network;
   }
   // A worker learns of a network only through a task on it, so attach a dummy container. No real
-  // container has this id, so the Sync that runs after the lock is released frees the address.
+  // container has this id, so Sync frees the address once the lock is released.
   const std::string probe = "probe-" + NewId(*random_);
   const OverlayEndpoint wanted{name, name};
   const Lock lock = co_await LockContainer(probe);

@@ -1,5 +1,7 @@
 // The routes that connect the containers of this node's engine to overlay networks. They are tried
-// before the engine and cluster routes, and pass on requests that involve no overlay network.
+// before the engine and cluster routes, and pass on requests that involve no overlay network. In
+// the engine, a bridge network (the *stand-in*) represents each overlay network, and a small
+// program (the *gate*) delays a container's command until it is connected. See attachments.h.
 #include <algorithm>
 #include <utility>
 
@@ -175,7 +177,7 @@ AsyncResponse DisconnectFromOverlay(Api& api, const Call& call) {
   const Result<Response> disconnected = co_await api.engines.own()->Forward(disconnect);
   if (!Succeeded(disconnected)) co_return disconnected;
   SWARM_CO_RETURN_IF_ERROR(co_await attachments.Sync(container->id));
-  // Releasing this lock removes the stand-in, unless other containers use it.
+  // Take the lock only to release it: that removes the stand-in, unless other containers use it.
   const Attachments::Lock stand_ins = co_await attachments.LockStandIns();
   co_return disconnected;
 }

@@ -3,7 +3,8 @@
 // The engine does not know overlay networks. For each overlay network it has a *stand-in*: a bridge
 // network of the same name, which gives containers outbound access and their published ports. A
 // container's endpoint on the stand-in has driver options that name the overlay network, so the
-// engine stores all persistent state.
+// engine stores all persistent state. A *gate* is a small program that delays a container's command
+// until the container is connected.
 #pragma once
 
 #include <cstdint>
@@ -39,7 +40,7 @@ struct StandaloneContainer {
   std::string hostname;
   std::string started_at;
   std::string hosts_path;
-  std::string gate;      // the name of its pipe's folder; empty if the container has no gate
+  std::string gate;      // the name of its gate pipe's folder; empty if it has no gate
   std::int64_t pid = 0;  // 0 if the container is not running
   bool auto_remove = false;
   bool of_task = false;  // true if the container belongs to a task and so is not standalone
@@ -58,7 +59,8 @@ Result<Json> StandInEndpoint(const pb::Network& network, Json endpoint);
 // client's names for them. Older engines create a container with only one network, so this returns
 // the endpoints of the other networks, by name.
 Result<Json> UseStandIns(const std::map<std::string, pb::Network>& overlays, Json* body);
-// Makes the container wait at the pipe before its own command. `image` is its inspected image.
+// Adds the gate `program` to the create request `body`, so that the container waits at `pipe`
+// before it runs its own command. `image` is the container's inspected image.
 void AddStartGate(const Json& image, const std::string& program, const std::string& pipe,
                   Json* body);
 

@@ -1,4 +1,6 @@
-// Follows the engine's containers, and keeps the stand-ins and gates that they use.
+// Follows the engine's containers. Creates their stand-ins (bridge networks that represent overlay
+// networks) and gates (pipes at which they wait until they are connected). A sweep removes the
+// stand-ins and gates that no container uses.
 #include <sys/stat.h>
 
 #include <cerrno>

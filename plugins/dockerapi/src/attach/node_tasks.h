@@ -39,10 +39,11 @@ class NodeTasks final : public attachment::TaskObserver {
   // agent has started or stopped. It must not call this object.
   void SetListener(std::function<void(std::string)> listener);
 
-  // Returns null unless an agent with networks runs.
+  // Returns null unless the agent runs and has a network plugin.
   std::shared_ptr<ManagerSource> managers() const;
   bool active() const { return managers() != nullptr; }
-  // Calls `use` and returns true if an agent with networks runs. `use` must not call this object.
+  // If the agent runs and has a network plugin, calls `use` and returns true. `use` must not call
+  // this object.
   bool WithNetworks(const std::function<void(TaskNetworks&)>& use) const;
 
   bool empty() const;

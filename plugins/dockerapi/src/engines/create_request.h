@@ -18,7 +18,8 @@ struct CreateRequest {
 };
 
 // Reads the body of POST /containers/create, and removes from it what no engine understands:
-// placement expressions in the environment become labels, and "db7/data" becomes "data".
+// placement expressions in the environment become labels, and names lose their engine prefix
+// ("db7/data" becomes "data").
 Result<CreateRequest> ReadCreateRequest(const std::vector<EnginePtr>& engines, Json* body);
 
 // Returns whether every engine has a network of this name.

@@ -153,8 +153,9 @@ class PoolContainerCreation {
     }
   }
 
-  // Handles a chosen engine that lacks the image. `refusal` is its response. A client that gets
-  // this response pulls the image to all engines, with the user's credentials.
+  // Handles a chosen engine that lacks the image. `refusal` is its response. Pulls the image there,
+  // or else chooses among the engines that have it. If neither works, returns `refusal`, and the
+  // client then pulls the image to all engines with the user's credentials.
   AsyncResponse RetryWithImage(const Response& refusal) {
     const auto owners = co_await LocateAll(api_.engines, EngineObject::kImage, create_.image);
     // Do not pull an image that was only built or loaded: a registry may have a different image

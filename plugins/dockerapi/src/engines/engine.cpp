@@ -33,8 +33,8 @@ std::string PruneFiltersForOldEngine(std::string_view text) {
   return base::WriteJson(out);
 }
 
-// Converts the request. Clients are told our API version, so they may rely on behaviour that an
-// engine with the older `version` lacks. This function makes up for the difference.
+// Converts the request. Clients see the API version of this node, so they may rely on behaviour
+// that an engine with the older `version` lacks. This function makes up for the difference.
 engine::Request ToEngineRequest(const Request& request, int version) {
   const auto lacks = [&](int since) { return version < since && ApiVersion(request) >= since; };
   engine::Request out;
@@ -110,7 +110,7 @@ Async<engine::Reply> Engine::Send(const Request& request, Duration timeout) {
   }
   engine::Reply reply = co_await SendOnce(request, ApiVersion(request), timeout);
   if (reply.failure != engine::Failure::kBadVersion) co_return reply;
-  // New engines have dropped the oldest versions that we offer.
+  // A new engine may no longer support the client's old API version. Retry with the newest version.
   co_return co_await SendOnce(request, kApiVersion, timeout);
 }
 

@@ -13,7 +13,7 @@ namespace swarm::dockerapi {
 struct PoolInventory {
   std::vector<EngineInventory> engines;  // only the engines that have answered
   SteadyTime taken;                      // objects created after this time may be missing
-  std::string note;                      // for errors: " (db8 does not answer)"
+  std::string note;                      // a suffix for errors, such as " (db8 does not answer)"
 };
 
 Async<PoolInventory> TakeInventory(Api& api, const Requirements& requirements);

@@ -17,7 +17,8 @@ RouteTarget ToEngine(const Engine& engine) {
   return out;
 }
 
-// The engine gets the container's ID, because it does not know names like "db7/web".
+// The engine gets the container's ID, because it does not know names with an engine prefix, such as
+// "db7/web".
 Async<Result<RouteTarget>> TargetForContainer(Engines& engines, const Request& request) {
   const bool commits = request.path == "/commit";
   ObjectPath path;

@@ -17,7 +17,8 @@ namespace {
 AsyncResponse ForwardToOwner(Engines& engines, EngineObject kind, const Request& request) {
   const std::string prefix = request.path.substr(0, request.path.find('/', 1) + 1);
   ObjectPath path = SplitPath(request, prefix);
-  // The paths of networks and volumes end in no action, so a slash belongs to a name: "db7/data".
+  // The paths of networks and volumes have no suffix such as "/json", so a slash is part of the
+  // name, as in "db7/data" (the volume "data" on the engine "db7").
   if (kind != EngineObject::kContainer) path = {request.path.substr(prefix.size()), ""};
   SWARM_CO_ASSIGN_OR_RETURN(const Located found, co_await Locate(engines, kind, path.object));
   Request by_id = request;

@@ -25,7 +25,7 @@ class Engines {
                                                  const std::string& own, Logger logger);
   ~Engines();
 
-  // Sets the pool when the node becomes a manager. Pass null if it has no pool or is demoted.
+  // Sets the pool when the node becomes a manager. Pass null if the node has no pool or is demoted.
   void SetPool(EnginePool* pool, const std::string& node_id);
 
   // Returns null if this node has no engine of its own.

@@ -33,8 +33,8 @@ Future<EngineReplies> FanOut(Engines& engines, const Request& request);
 
 // Returns the object in a reply. Errors name the engine.
 Result<Json> ObjectIn(const EngineReply& reply);
-// Returns the objects in a reply. The reply is a list, or has one in the field `list`. Entries
-// without a string field `key` are skipped. Errors name the engine.
+// Returns the objects in a reply. The reply is an array, or has an array in the field `list`.
+// Entries without a string field `key` are skipped. Errors name the engine.
 Result<std::vector<Json>> ListIn(const EngineReply& reply, const char* key = "Id",
                                  const char* list = "");
 // Returns the strings in the list `name`, and skips its other entries.
@@ -42,7 +42,8 @@ std::vector<std::string> StringListIn(const Json& object, const char* name);
 
 // Returns the first error response among the replies, or OK.
 Status FirstRefusal(const EngineReplies& replies);
-// Returns " (db8 does not answer)" or "". Also names the pool's lost engines, which were not asked.
+// Returns a suffix for errors that names the engines without a reply, such as " (db8 does not
+// answer)", or "". It also names the pool's lost engines, which were not asked.
 std::string UnresponsiveNote(const Engines& engines, const EngineReplies& replies);
 // Returns the error for a request that no engine has answered. `failures` are the errors of the
 // engines that were asked.

@@ -47,7 +47,7 @@ Result<std::vector<Located>> BestMatches(EngineObject kind, const QualifiedName&
       if (refusal.ok()) refusal = engine->Unreadable(reply);
       continue;
     }
-    // A network that all nodes share belongs to the cluster.
+    // Skip networks that all nodes share. They belong to the cluster, not to an engine.
     if (kind == EngineObject::kNetwork && TextIn(object, "Scope") != "local") continue;
     if (!wanted.engine.empty() && !engine->IsCalled(wanted.engine)) continue;
     if (found.name.starts_with('/')) found.name.erase(0, 1);

@@ -1,5 +1,5 @@
 // Finds the engine that has an object. A client's text is matched as an ID, then as a name, then as
-// an ID prefix. "db7/web" is the object web on the engine db7.
+// an ID prefix. "db7/web" is the object "web" on the engine "db7".
 #pragma once
 
 #include <string>

@@ -53,7 +53,8 @@ struct ResourceLoad {
   // The sum stops growing far above any total, so that it cannot overflow.
   void Add(std::int64_t more) { used = std::min(used + more, std::int64_t{1} << 55); }
 
-  // Returns the load in percent after adding `more`, or nothing if `more` does not fit.
+  // Returns the load in percent after adding `more`, or nothing if `more` does not fit. If the
+  // container requests none of this resource, the result is 100 on every engine.
   std::optional<std::int64_t> PercentWith(std::int64_t more) const {
     if (more <= 0) return 100;
     const std::int64_t most = total + total * kOvercommitPercent / 100;

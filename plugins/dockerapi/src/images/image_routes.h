@@ -1,4 +1,5 @@
-// The routes of /images on a node without an engine. All need ServesStoredImages.
+// The routes of /images on a node without an engine. They apply only while ServesStoredImages is
+// true.
 #pragma once
 
 #include "images/stored_image.h"

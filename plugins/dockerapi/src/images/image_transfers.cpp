@@ -47,7 +47,7 @@ std::shared_ptr<void> BeginClientPull(Api& api, const Request& request,
                           });
 }
 
-// Returns the last lines of the response.
+// Waits for the pull to end, and returns the last lines of the response.
 Async<Result<std::string>> AwaitClientPull(Api& api, const Request& request, ClientPull& pull) {
   SWARM_CO_RETURN_IF_ERROR(co_await pull.ended);
   SWARM_CO_ASSIGN_OR_RETURN(StoredImage image, FindStoredImage(api, pull.name));

@@ -14,7 +14,8 @@
 namespace swarm::dockerapi {
 
 struct StoredImage {
-  // Never empty. If `by_name` is true, the row with the requested name comes first.
+  // The image store's entries for this ID, one per name. Never empty. If `by_name` is true, the row
+  // with the requested name comes first.
   std::vector<images::ImageInfo> rows;
   bool by_name = false;
   // ReadDocuments sets these. Any of their fields may be missing or have another type.
@@ -50,7 +51,7 @@ std::vector<StoredImage> StoredImages(const Api& api);
 Result<StoredImage> FindStoredImage(const Api& api, const std::string& text);
 // Reads the image's manifest and configuration. Fails with NotFound if the image has been removed.
 Async<Status> ReadDocuments(Api& api, StoredImage* image);
-// Returns all images with their documents.
+// Returns all images with their manifests and configurations.
 Async<Result<std::vector<StoredImage>>> ReadStoredImages(Api& api);
 
 }  // namespace swarm::dockerapi

@@ -13,7 +13,8 @@ Api ApiFor(const Api& shared, const Request& request) {
   if (client == nullptr) return shared;
   Api api = IsAdmin(client->caller) ? shared : *shared.without_engines;
   api.caller = client->caller;
-  // A grant must not bypass the RPC table via the agent: only the table knows the grant's stacks.
+  // Hide the agent from a non-admin grant. Its calls must go through the RPC table, because only
+  // the table knows which stacks the grant may access.
   if (!IsAdmin(api.caller) && api.caller.kind != access::Caller::Kind::kTask) api.own = {};
   api.manager = api.manager.As(api.caller);
   return api;

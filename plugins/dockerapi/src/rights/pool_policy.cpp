@@ -28,8 +28,8 @@ std::string FoldedKey(const std::string& key) {
 // Collects the privileges that a request asks for, reading its fields as an engine does.
 class RequestedPrivilegesReader {
  public:
-  // Returns null for a missing field. An engine would merge several spellings of one field, so they
-  // are an error.
+  // Returns null for a missing field. An engine would merge several spellings of one field, so that
+  // case is an error.
   const Json& Get(const Json& object, const std::string& name) {
     static const Json kNull;
     if (!object.is_object()) return kNull;
@@ -149,7 +149,8 @@ class RequestedPrivilegesReader {
 
   void AddDevices(const Json& host) {
     for (const Json& device : Get(host, "Devices")) {
-      // As for a folder, a path whose target is uncertain needs the permission for all devices.
+      // Judge the path like a bind mount's source: if its target is uncertain, the request needs
+      // the permission for all devices.
       Asked asked = privileges::AskedByFolder(Text(device, "PathOnHost"));
       asked.kind = Kind::kDevice;
       Add(std::move(asked));

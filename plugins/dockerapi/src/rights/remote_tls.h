@@ -18,8 +18,9 @@ struct RemoteClients {
   bool all_interfaces;  // whether the addresses of all interfaces are names too
 };
 
-// Sets up `*tls` so that each connection gets a Client. The listener then also admits grants, and
-// presents a certificate of the cluster if `*tls` names no certificate. [blocking]
+// Sets up `*tls` so that each connection gets a Client. The listener then also admits clients with
+// a grant, and presents a certificate from the cluster's CA if `*tls` names no certificate.
+// [blocking]
 void IdentifyClients(RemoteClients clients, http::ServerTls* tls);
 
 }  // namespace swarm::dockerapi

@@ -45,8 +45,8 @@ constexpr std::string_view kForDeployers[] = {
     "POST /networks/create", "POST /networks/prune", "DELETE /networks/{}", "POST /volumes/create",
     "DELETE /volumes/{}", "POST /containers/{}/exec", "POST /exec/{}/start", "POST /exec/{}/resize",
     "GET /exec/{}/json", "GET /containers/{}/archive", "PUT /containers/{}/archive",
-    // A grant has no engines, so these routes only tell it how to change the task's service
-    // instead.
+    // A deployer cannot reach any engine. The routes below only return an error that explains what
+    // to use instead.
     "DELETE /containers/{}", "POST /containers/{}/start", "POST /containers/{}/stop",
     "POST /containers/{}/restart", "POST /containers/{}/kill", "POST /containers/{}/pause",
     "POST /containers/{}/unpause", "POST /containers/{}/rename", "POST /containers/{}/update",

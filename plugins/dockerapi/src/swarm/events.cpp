@@ -17,7 +17,8 @@
 namespace swarm::dockerapi {
 namespace {
 
-// Past events are read from the Raft log in pieces, and other clients may delay that.
+// The time allowed for replaying past events. They are read from the Raft log in pieces, and other
+// clients may delay the reading.
 constexpr Duration kReplayTimeout = std::chrono::seconds(30);
 constexpr Duration kShortestWatch = std::chrono::seconds(2);
 constexpr Duration kLongestWatch = std::chrono::years(10);

@@ -94,8 +94,8 @@ Result<std::vector<std::string>> TextsIn(const Json& object, std::string_view na
   return Status(Code::kInvalidArgument, std::string(name) + ": must be a list of strings");
 }
 
-// Returns the request's Spec without the values that mean "unchanged". These are all empty values,
-// except for two numbers for which 0 is valid.
+// Returns the request's Spec without the values that mean "unchanged". Every empty value means
+// that, except for labels and for two numbers for which 0 is valid.
 Result<Json> ClusterSettingsIn(const Json& body) {
   const Json* given = FindField(body, "Spec");
   const Json spec = given != nullptr ? *given : Json::object();

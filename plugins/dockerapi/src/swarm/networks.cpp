@@ -204,7 +204,7 @@ AsyncResponse ListNetworks(Api& api, const Call& call) {
     SWARM_CO_RETURN_IF_ERROR(co_await AddUsedNetworks(api, &used));
   }
   const auto local = co_await ListLocalNetworks(api.engines, call.request);
-  // A manager must be able to deploy stacks while its engine is down.
+  // On a manager, ignore the failure: it must be able to deploy stacks while its engine is down.
   if (!local.ok() && !api.manager.active()) co_return local.status();
   std::string json;
   {

@@ -41,7 +41,7 @@ Status ApplyModeDefaults(const Json& mode, pb::ServiceSpec* spec) {
   return Status::Ok();
 }
 
-// The attestations in an image's index have a platform that no node has.
+// Drops the platform "unknown/unknown". Attestations in an image's index have it, but no node does.
 void DropUnknownPlatforms(pb::Placement* placement) {
   auto* all = placement->mutable_platforms();
   all->erase(std::remove_if(all->begin(), all->end(),
@@ -51,8 +51,8 @@ void DropUnknownPlatforms(pb::Placement* placement) {
              all->end());
 }
 
-// Replaces `*name` by the stored name of the secret or config. Clients know all versions of it by
-// the one name that the stack uses.
+// Replaces `*name` by the stored name of the secret or config. Each version has its own stored
+// name, but clients use the name in the stack for all versions.
 template <class Kind>
 Async<Status> UseStoredName(Manager& manager, const std::string& id, std::string* name) {
   const auto object = co_await Find<Kind>(manager, id);

@@ -22,7 +22,7 @@ namespace {
 // From this version of the API on, the client adds the digest to a tag if its user wants that.
 constexpr int kClientsResolveImages = 30;
 
-// Returns a name of two words and a number, which is easy to say and to tell apart.
+// Generates a name such as "calm_otter42" for a service that has none.
 std::string MakeServiceName(WallTime now) {
   constexpr std::array<const char*, 16> kAdjectives = {
       "able",  "bold",  "calm", "eager", "fair",  "glad",  "keen",  "kind",

@@ -64,7 +64,8 @@ bool CopyFits(const Api& api, const LocalVolume& copy, const Filters& filters) {
          filters.FitsFlag("dangling", unused) && filters.FitsLabels(LabelsOfCopy(copy));
 }
 
-// Returns the shortest unambiguous name of each copy. With `qualified`, each name has its node.
+// Returns the shortest unambiguous name of each copy. With `qualified`, each name begins with its
+// node.
 std::vector<std::string> NamesOfCopies(const std::vector<LocalVolume>& copies, bool qualified) {
   std::map<std::string, int> counts;
   for (const LocalVolume& copy : copies) {
@@ -303,7 +304,8 @@ Async<std::vector<std::string>> VolumeWarnings(Api& api, const std::string& serv
     return IsVolumeMount(mount) || (mount.type() == pb::Mount::BIND && !mount.readonly() &&
                                     volumes::MayHoldData(mount.source()));
   };
-  // Check a stack's service even without mounts: it may replace a service whose image had a VOLUME.
+  // Check a stack's service even if it has no mounts: it may replace a service whose image had a
+  // VOLUME.
   const bool in_stack = spec.annotations().labels().contains("com.docker.stack.namespace");
   if (!in_stack && std::ranges::none_of(spec.task().container().mounts(), may_hold_data))
     co_return warnings;

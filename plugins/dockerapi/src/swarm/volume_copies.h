@@ -39,7 +39,7 @@ Status ManagerOnlyRemovalError(const LocalVolume& copy);
 
 // Whether the copy is in one of the engines behind this API. That engine then reports the volume.
 bool IsInEngines(Api& api, const LocalVolume& copy);
-// Whether a service names the volume, or anything uses this copy.
+// Whether a service names the volume, or this copy is in use.
 bool IsNeeded(const LocalVolume& copy);
 
 // Returns the copy as Docker's Volume object.

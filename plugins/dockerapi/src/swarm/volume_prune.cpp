@@ -54,8 +54,8 @@ Result<VolumePrune> ReadVolumePrune(const Request& request) {
   return prune;
 }
 
-// Removes volumes one by one. An engine's own prune cannot spare names, and would remove the volume
-// of a service that has no container at the moment.
+// Removes volumes one by one. An engine's own prune cannot exclude volumes by name, and would
+// remove the volume of a service that has no container at the moment.
 Async<Status> PruneEnginesByName(Api& api, const std::vector<LocalVolume>& copies,
                                  VolumePrune* prune) {
   std::map<std::string, const LocalVolume*> known;

@@ -1,4 +1,5 @@
-// The routes of /volumes: those of the cluster, and the local ones of engines and nodes.
+// The routes of /volumes: cluster volumes, and the local volumes of engines and nodes. A *copy* is
+// the local volume of one name on one node (volume_copies.h).
 #include <algorithm>
 
 #include "base/json.h"
@@ -213,7 +214,8 @@ AsyncResponse RemoveVolume(Api& api, const Call& call) {
   if (copy.ok() && !IsInEngines(api, *copy)) co_return co_await RemoveCopyOfNode(api, *copy);
   pb::RemoveVolumeRequest remove;
   remove.set_force(QueryFlag(call.request, "force"));
-  // With force, an engine reports success for any name.
+  // With force, an engine reports success for any name, so do not ask the engines if a cluster
+  // volume matches.
   const bool exact = IsVolumeCalled(volume, call.object) || (volume.ok() && remove.force());
   auto other = co_await AnswerUnlessInCluster(api, call, volume.status(), exact);
   const bool removed = other && other->ok() && (*other)->status == 204;

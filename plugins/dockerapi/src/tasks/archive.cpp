@@ -41,7 +41,8 @@ std::string PathStatHeader(const std::string& path, const PathInfo& info) {
   return base::EncodeBase64(json);
 }
 
-// Returns the first request of a copy call. The caller still has to set `copy_in` or `copy_out`.
+// Returns the first request of a call for a task's files, with only the task ID set. The caller
+// still has to set `stat_path`, `copy_out` or `copy_in`.
 Async<Result<TaskStreamRequest>> RequestForFiles(Api& api, const Call& call) {
   if (call.request.Query("path").empty()) {
     co_return Status(Code::kInvalidArgument, "bad parameter: path cannot be empty");

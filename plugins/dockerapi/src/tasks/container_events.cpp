@@ -95,7 +95,7 @@ std::string ContainerEventLines(Api& api, const Filters& filters,
   const pb::TaskState state = task.status().state();
   const bool runs = !removed && state == pb::RUNNING;
   // Managers never see a task as running if it exits at once, or before it is healthy. Such a task
-  // gets both events now.
+  // gets both `start` and `die` now.
   const bool ended_before_running = event.has_old_object() && before < pb::RUNNING &&
                                     (state == pb::COMPLETE || state == pb::FAILED);
   if ((!ended_before_running && runs == (before == pb::RUNNING)) || !ShowsAllNodes(api)) return "";

@@ -17,8 +17,8 @@ struct EventQuery {
   std::optional<WallTime> until;
 };
 
-// An event comes from ContainerEventLines while ShowsAllNodes is true, and otherwise from
-// WriteOwnEvents.
+// If the client sees the tasks of all nodes (ShowsAllNodes), its events come from
+// ContainerEventLines. Otherwise they come from WriteOwnEvents.
 
 // Returns the `start` and `die` event lines for a change in the store.
 std::string ContainerEventLines(Api& api, const Filters& filters,

@@ -294,7 +294,8 @@ class ContainerListing {
   Response Merge(const Json& engine_response) {
     std::vector<Row> rows;
     for (const Json& container : engine_response) {
-      // Several nodes may use one engine.
+      // Do not list a container twice. Several nodes may share one engine, so the engine may also
+      // list another node's task.
       rows_.erase(TextIn(container, "Id"));
       const std::int64_t created = NumberIn(container, "Created");
       if (!bounded_by_task_ || FitsAge(created))

@@ -40,7 +40,8 @@ constexpr Duration kExecLifetime = std::chrono::minutes(5);
 constexpr int kCannotRun = 126;
 constexpr int kKilled = 137;
 // Python's Docker library reads the response head through a buffer, and loses any output that
-// arrives with the head. An engine takes about this long to start a command.
+// arrives with the head. So the output is delayed by about as long as an engine takes to start a
+// command.
 constexpr Duration kPauseForPython = std::chrono::milliseconds(50);
 
 using ExecPtr = std::shared_ptr<ExecInstance>;

@@ -1,6 +1,6 @@
-// Programs use their hostname as the ID of their container. After a restart, the hostname is still
-// the short ID of the slot's first container. These functions find the *heir*: the container on
-// this node that now runs under that hostname. Threading: [loop].
+// Programs in a container often use its hostname as the container's ID. But a restarted task keeps
+// its hostname, which is still the short ID of the slot's first container. These functions find the
+// *heir*: the container on this node that now runs under that hostname. Threading: [loop].
 #pragma once
 
 #include <optional>

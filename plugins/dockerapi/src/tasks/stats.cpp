@@ -31,7 +31,8 @@ Future<Result<std::shared_ptr<const GetUsageResponse>>> AskUsage(Api& api, const
   return api.manager.Call<GetUsageResponse>("/swarmd.v1.Usage/GetUsage", std::move(request));
 }
 
-// Clients divide the increase in the task's CPU time by the increase for all CPUs of its machine.
+// Clients compute the CPU percentage by dividing the increase in `total_usage` by the increase in
+// `system_cpu_usage`, which is the elapsed time of all CPUs of the machine.
 void WriteCpuStats(std::string_view name, std::uint64_t task_nanos, Duration age,
                    std::uint64_t cpu_count, ObjectWriter& out) {
   ObjectWriter cpu(out.Key(name));

@@ -47,7 +47,8 @@ Async<Result<std::shared_ptr<const pb::ListTasksResponse>>> CandidatesFor(Manage
     request.set_id_prefix(name);
     const auto found = co_await manager.Call<pb::ListTasksResponse>(
         "/swarmd.v1.TaskLists/ListTasksOfContainer", std::move(request));
-    // A Docker Engine or an earlier release has no index of containers, and lists all tasks.
+    // A leader that is a Docker Engine or an earlier release lacks this call. In that case, list
+    // all tasks below.
     if (found.status().code() != Code::kUnimplemented) co_return found;
   } else {
     list.mutable_filters()->add_id_prefixes(std::string(TaskIdIn(name)));
@@ -165,8 +166,8 @@ bool ShowsTasks(const Api& api) {
 bool ShowsAllNodes(const Api& api) {
   if (!api.manager.active()) return false;
   if (!AsksAgent(api) || api.caller.kind == access::Caller::Kind::kCertificate) return true;
-  // Check both sources: after a promotion only the agent may know the defaults, and after a restart
-  // only the store.
+  // The version of the cluster's defaults decides. Ask both the agent and the store: after a
+  // promotion only the agent may know that version, and after a restart only the store.
   const auto node = api.own.node();
   if (node && defaults::ListsOnlyOwnContainers(defaults::DefaultsOf(*node))) return false;
   const Store* store = api.manager.store();
