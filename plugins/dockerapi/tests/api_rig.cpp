@@ -345,7 +345,7 @@ class ScriptedMembership final : public Membership {
  public:
   explicit ScriptedMembership(Channel& calls) : calls_(calls) {}
 
-  // Once a test has set the state with `fixed`, calls without `fixed` change nothing.
+  // A test's explicit state (`fixed`) wins over the state that ApiRig::Send chooses for a request.
   void Set(Now now, bool fixed) {
     const std::lock_guard lock(mutex_);
     if (fixed || !fixed_) now_ = std::move(now);

@@ -56,8 +56,9 @@ class ApiRig {
   // Stops the server, as the node does when it shuts down.
   void Stop();
 
-  // Sets the node's standing. Only a manager has the cluster and the pool. Until this is called,
-  // Send chooses a standing in which the request can succeed, such as kOutside for /swarm/init.
+  // Sets the node's standing (manager, worker, outside a cluster, and so on). Only a manager has
+  // the cluster and the pool. Until this is called, Send chooses a standing in which the request
+  // can succeed, such as kOutside for /swarm/init.
   void SetStanding(Standing standing);
   // Changes only the state that Membership reports. [any]
   void SetMembership(Membership::Now now);

@@ -36,7 +36,7 @@ TEST(RequestTest, ATargetHasVersionPathAndQuery) {
 TEST(RequestTest, ErrorResponsesHaveDockersFormat) {
   const Response answer = ErrorResponse({Code::kNotFound, "service \"x\" not found"});
   EXPECT_EQ(answer.status, 404);
-  EXPECT_EQ(answer.type, "application/json") << "with a charset, clients show the JSON";
+  EXPECT_EQ(answer.type, "application/json") << "a charset would make clients print raw JSON";
   EXPECT_EQ(answer.body, "{\"message\":\"service \\\"x\\\" not found\"}\n");
   EXPECT_EQ(ErrorResponse({Code::kUnknown, "the name is taken", Cause::kNameConflict}).status, 409);
 }

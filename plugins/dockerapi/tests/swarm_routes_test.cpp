@@ -108,7 +108,7 @@ class SwarmRoutesTest : public testing::Test {
   void SetCopies(const std::string& text) {
     Answer<swarmd::v1::ListLocalVolumesResponse>("ListLocalVolumes", text);
   }
-  // Returns the names of the volumes with blanks between them.
+  // Returns the names of the volumes separated by spaces.
   std::string VolumeNames(const std::string& target) {
     const json answer = Get(target);
     std::string out;

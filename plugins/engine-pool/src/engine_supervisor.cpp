@@ -194,7 +194,7 @@ GuestOptions EngineSupervisor::WorkerOptions() const {
   }
   const nlohmann::json config = {
       {"node", {{"hostname", state_.info->name}, {"state_dir", WorkerFolder()}}},
-      // Any address will do: see GuestOptions.
+      // The address is ignored: the worker reaches the cluster the same way as its host node.
       {"join", {{"address", "the-cluster:1"}, {"token", admission_.token}}},
       {"plugins",
        {{"executor", nlohmann::json::array({docker})},

@@ -102,7 +102,7 @@ TEST_F(HostChangesTest, OnlyTheHostMayAdmitOrFreeAnEngine) {
   ASSERT_EQ(FreeFrom("w2"), Status::Ok());
   EXPECT_EQ(LabelOf(*Record(kAddress), kHost), "w1") << "w2 is not the host, so w1 stays";
   ASSERT_EQ(FreeFrom("w1"), Status::Ok());
-  EXPECT_EQ(Claim("w2", "c").code(), Code::kPermissionDenied) << "only w1 lists it";
+  EXPECT_EQ(Claim("w2", "c").code(), Code::kPermissionDenied) << "only w1 has offered the engine";
   ASSERT_EQ(Offer("w2", {kAddress}), Status::Ok());
   ASSERT_EQ(Claim("w2", "c"), Status::Ok());
   EXPECT_EQ(Admit("w1", "engine", "other").code(), Code::kFailedPrecondition);

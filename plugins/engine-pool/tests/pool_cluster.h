@@ -1,5 +1,6 @@
 // Managers and workers with their real pools and registries, and the leader's real HostService, in
-// virtual time. The store, the control API, the engines and their workers are fakes.
+// virtual time. The store, the control API, the engines and the nodes that represent them (struct
+// Worker) are fakes.
 #pragma once
 
 #include <functional>
@@ -55,7 +56,7 @@ class PoolCluster final : private Router {
   std::map<std::string, Node> nodes;
   std::set<std::string> unreachable_engines;
   int loss_percent = 0;  // applied to requests, and again to answers
-  // If set, it returns the delay of a method's answer, or nothing to lose the request.
+  // If set, it returns the delay of a method's answer, or nothing if the request is to be lost.
   std::function<std::optional<Duration>(const std::string& method)> script;
 
  private:

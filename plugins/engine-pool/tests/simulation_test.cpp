@@ -1,6 +1,7 @@
-// The take-over of engines among five nodes, under seeded faults. PoolCluster checks all the time
-// that a claim has one worker, that only its host reports on an engine, that a host without the
-// claim ends its worker, and that an engine keeps its node and its tasks.
+// The take-over of engines among five nodes, under seeded faults. A node becomes an engine's *host*
+// by writing a *claim*, and then runs the engine's worker. PoolCluster continuously checks that
+// each claim has at most one worker, that only an engine's host reports on it, that a host which
+// has lost its claim stops the worker, and that an engine keeps its node and its tasks.
 #include <gtest/gtest.h>
 
 #include <chrono>

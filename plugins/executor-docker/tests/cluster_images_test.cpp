@@ -9,7 +9,7 @@
 namespace swarm::executor_docker {
 namespace {
 
-// The archives are the text "TAG ID", which the fake engine accepts.
+// Each image archive consists only of the text "TAG ID", which the fake engine accepts.
 class FakeArchives final : public images::Archives {
  public:
   std::shared_ptr<void> Pin(swarmd::v1::PinImageRequest request,

@@ -1,4 +1,5 @@
-// Containers on the node's own networks.
+// Tests containers on networks that the node connects, not the engine. Such a container waits in
+// the *gate* (swarm-gate) until it is connected. `begun` counts the starts of its own program.
 #include <filesystem>
 #include <fstream>
 
@@ -91,7 +92,7 @@ TEST_F(ConnectTest, AProgramBeginsOnceItsNetworksAreThere) {
   EXPECT_TRUE(engine().networks.empty()) << "the engine must not create the node's network";
 
   EXPECT_TRUE(Run(task, &Controller::Remove).status.ok());
-  EXPECT_FALSE(std::filesystem::exists(folder + "/nid")) << "its pipe is left behind";
+  EXPECT_FALSE(std::filesystem::exists(folder + "/nid")) << "the gate's pipe must be removed";
 }
 
 TEST_F(ConnectTest, TheEngineConnectsItsOwnNetworksBesideTheNodes) {
@@ -246,7 +247,7 @@ TEST_F(ConnectTest, ARestartedContainerWhoseTaskHasFailedIsStoppedAtItsGate) {
   EXPECT_EQ(engine().OfTask("t1")->state, "running");
   rig.sim().RunFor(15s);
   EXPECT_EQ(engine().OfTask("t1")->state, "exited");
-  EXPECT_EQ(engine().OfTask("t1")->begun, 1) << "the task's replacement may be running";
+  EXPECT_EQ(engine().OfTask("t1")->begun, 1) << "it must not run beside its replacement";
   EXPECT_TRUE(Run(task, &Controller::Remove).status.ok());
 }
 

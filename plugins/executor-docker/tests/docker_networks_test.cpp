@@ -1,4 +1,5 @@
 // Containers of a real engine on a fake network, which only adds an interface to their namespace.
+// Each container waits in the *gate* (swarm-gate) until it is connected.
 #include <future>
 
 #include "fake_networks.h"

@@ -37,7 +37,8 @@ TEST_F(DockerVolumesTest, AVolumeIsCopiedReplacedAndRemoved) {
   EXPECT_EQ(RunScript("cat /v/table; stat -c '%u:%g %a' /v",
                       "spec {container {mounts {type: VOLUME source: 'second' target: '/v'}}}"),
             "row\n70:71 700\n");
-  // The containers of the tasks are still there. Only their own node removes them.
+  // The tasks' containers still use the volume. The executor removes them only once it knows that
+  // they belong to its node.
   EXPECT_THAT(store_.Remove("first").message(), HasSubstr("in use by a container"));
   pb::Node node;
   node.set_id("nid");

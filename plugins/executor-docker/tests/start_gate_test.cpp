@@ -1,4 +1,5 @@
-// Tests the program swarm-gate, and the files through which swarmd talks to it and its container.
+// Tests swarm-gate, which delays a container's program until swarmd opens the gate. Also tests the
+// files through which swarmd talks to the gate and its container.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -146,7 +146,8 @@ TEST_P(FillTest, AVolumeGetsNothingOfAnInterruptedCopy) {
   const std::string left = parent + std::string(volumes::kTemporaryPrefix) + task.id();
   std::filesystem::create_directories(left);
   test::WriteText(left + "/part", "");
-  // A sweep holds this lock while it deletes the folder.
+  // The cleanup of abandoned temporary folders (a sweep) holds this lock while it deletes the
+  // folder.
   const base::Fd sweep = volumes::LockFolder(left);
   ASSERT_EQ(Run(Control(task), &Controller::Prepare).status, Status::Ok());
   EXPECT_EQ(test::ReadText(parent + "db/" + file.filename().string()), "image\n");
@@ -204,7 +205,7 @@ TEST_P(FaultsTest, AReplacementThatFailsSaysWhyAndFailsNoTask) {
 
 TEST_P(FaultsTest, InvalidAnswersToWaitDoNotEndATask) {
   Controller& task = Launched();
-  // The program goes through three wrong answers, and then empties the file.
+  // The program gives three different invalid answers, and then empties the file.
   SetFault("unreadable");
   const Pending wait = Begin(task, &Controller::Wait);
   ASSERT_TRUE(AskUntil([] { return test::ReadText(FaultFile()).empty(); }));

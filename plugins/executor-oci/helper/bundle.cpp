@@ -94,7 +94,7 @@ std::string MountBundle(const supervisor::Plan& plan, const std::string& folder)
   HideUnifiedHierarchy();
   RemoveWritableLayer(folder);
   const std::string bundle = folder + "/bundle";
-  // Mounts of single files inherit these flags, and a config may be a script.
+  // Do not set MS_NOEXEC: mounts of single files inherit these flags, and a config may be a script.
   if (!MakeFolders(bundle, 0700) ||
       mount("tmpfs", bundle.c_str(), "tmpfs", MS_NOSUID, "mode=0711") != 0 ||
       chdir(bundle.c_str()) != 0 || mkdir("rootfs", 0755) != 0 || mkdir("empty", 0755) != 0 ||

@@ -18,7 +18,8 @@ constexpr int kMostLinks = 40;
 }  // namespace
 
 void ContainerPaths::Mount(const std::string& target, const std::string& source) {
-  // The new mount hides the mounts below it. '0' is the character after '/'.
+  // Forget the mounts below the new mount, which hides them. Their targets begin with `target` +
+  // '/', and '0' is the next character after '/'.
   sources_.erase(sources_.lower_bound(target + '/'), sources_.lower_bound(target + '0'));
   sources_[target] = source;
 }
@@ -55,7 +56,8 @@ base::Fd ContainerPaths::OpenResolved(const std::string& path) const {
   const std::string& source = sources_.at(target);
   if (source.empty()) return base::Fd();
   if (target == path) return base::Fd(open(source.c_str(), O_PATH | O_CLOEXEC));
-  // A running container may have replaced a folder by a link meanwhile.
+  // Refuse symlinks: a running container may have replaced a folder by a link since the path was
+  // resolved.
   return supervisor::OpenBelow(source, "." + path.substr(target.size()),
                                RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS);
 }

@@ -32,7 +32,7 @@ using supervisor::Streams;
 using supervisor::WithErrno;
 
 constexpr const char* kStartFailed = "starting container failed: ";
-// The path is relative to the bundle.
+// The PID file of the health check (the probe). The path is relative to the bundle.
 constexpr const char* kProbePidFile = "probe.pid";
 
 // Adds the program's name to the error, because some releases of crun omit it.
@@ -163,7 +163,7 @@ class ContainerWorkload final : public supervisor::Workload {
     Execute({"exec", "--process", "probe.json", "--pid-file", kProbePidFile}, {-1, output, output});
   }
 
-  // The runtime is still the probe's parent, so the probe's PID has not been reused.
+  // Kills the health check. The runtime is still its parent, so its PID has not been reused.
   void KillProbe() override {
     const pid_t probe = ReadPid(kProbePidFile);
     if (probe <= 1) return;

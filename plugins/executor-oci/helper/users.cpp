@@ -17,8 +17,8 @@ namespace {
 
 constexpr off_t kLargestDatabase = 10 << 20;
 
-// Calls `visit` with each entry of the file. An image may have anything at that path, even a
-// device.
+// Calls `visit` with each entry of the file. Skips anything but a regular file of limited size,
+// because an image may even have a device at that path.
 template <class Entry, class Visit>
 void ForEachEntry(const base::Fd& place, Entry* (*next)(FILE*), Visit visit) {
   struct stat info{};

@@ -182,8 +182,9 @@ std::string FillFromImage(const PlanMount& volume, const std::string& path, bool
   return {};
 }
 
-// Refills a slot's volume from each new image, until a task has written to it. The caller ensures
-// that no other container uses the volume.
+// Refills a slot's volume (an image's VOLUME that outlives the slot's tasks) from each new image,
+// until a task has written to it. The *record* beside the volume holds a fingerprint of the copied
+// files, and names their image. The caller ensures that no other container uses the volume.
 std::string RenewFromImage(const PlanMount& volume, const std::string& image) {
   const std::string& path = volume.source;
   const std::string record_path = FileBeside(volume, volumes::kImageFilesEnding);
@@ -287,7 +288,8 @@ bool CoversKernelFiles(const std::string& target) {
   return target == "/" || target == "/dev" || (target + "/").starts_with("/proc/");
 }
 
-// Closing any descriptor of a file releases all of the process's locks on that file.
+// Opens and closes each ".users" file: closing any descriptor of a file releases all of the
+// process's locks on that file.
 void ReleaseVolumes(const supervisor::Plan& plan) {
   for (const PlanMount& mount : plan.mounts) {
     if (mount.kind == PlanMount::Kind::kVolume)
@@ -315,8 +317,8 @@ std::string PrepareVolume(const supervisor::Plan& plan, const std::string& task_
         of_slot ? FillSlotVolume(volume, ImageKeyOf(plan)) : FillFromImage(volume, path, named);
     if (!why.empty()) return why;
   } else if (of_slot) {
-    // This container holds no lock, so delete the record that would let a later container renew the
-    // files under it.
+    // This container holds no lock, so delete the record that would let a later container replace
+    // the files while this container uses them.
     unlink(FileBeside(volume, volumes::kImageFilesEnding).c_str());
   }
   if (!volume.read_only) {

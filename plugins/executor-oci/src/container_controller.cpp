@@ -116,7 +116,8 @@ Status ContainerController::Plan() {
   }
   SWARM_RETURN_IF_ERROR(
       supervisor::SetUpLogDriver(task, {image_->id, image_->config.labels}, &setup.plan));
-  // The runtime's flags for a mount depend on the options that are stored with its volume.
+  // Look up the named volumes before describing the container: the runtime's flags for a mount
+  // depend on the options that are stored with its volume.
   for (const auto& volume : std::exchange(setup.named_volumes, {})) {
     SWARM_RETURN_IF_ERROR(core().volume_folders().Mount(volume, &setup.plan));
   }

@@ -19,8 +19,8 @@ supervisor::ProcessOptions ForContainers(supervisor::ProcessOptions options) {
   return options;
 }
 
-// The cluster's defaults are saved, because after a reboot containers may start before the node has
-// reached a manager.
+// The version of the cluster's defaults is saved in this file, because after a reboot containers
+// may start before the node has reached a manager.
 std::string DefaultsPath(const supervisor::ProcessCore& core) {
   return core.rules().state_dir + "/defaults";
 }
@@ -85,7 +85,8 @@ void OciExecutor::Start(Function<void(Status)> done) noexcept {
 void OciExecutor::Stop(Function<void()> done) noexcept {
   core()->Stop();
   FileSystem& files = core()->files();
-  // Without containers the folder has only caches, whose names begin with a dot.
+  // Remove the runtime's folder if no container remains. It then has only caches, whose names begin
+  // with a dot.
   if (auto names = files.List(host_->runtime_root); names.ok()) {
     std::erase_if(*names, [](const std::string& name) { return name.starts_with('.'); });
     if (names->empty()) (void)files.RemoveAll(host_->runtime_root);
@@ -96,7 +97,8 @@ void OciExecutor::Stop(Function<void()> done) noexcept {
 void OciExecutor::Configure(const pb::Node& node) noexcept {
   ExecutorBase::Configure(node);
   const int defaults = defaults::DefaultsOf(node);
-  // Until it reaches a manager, the agent gives a node without a spec or defaults.
+  // Until it reaches a manager, the agent passes a node without a spec or defaults. Keep the saved
+  // version in that case.
   const bool known = node.has_spec() || defaults > 1;
   if (known && host_->defaults.exchange(defaults) != defaults) {
     core()->loop()->Post([weak = std::weak_ptr(core()), defaults] {

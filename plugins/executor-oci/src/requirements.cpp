@@ -34,7 +34,7 @@ bool LacksFileSystem(const char* type) {
   return !context && errno == ENODEV;
 }
 
-// cgroup v2 guards devices with BPF. The probe passes an invalid descriptor, so a kernel with that
+// cgroup v2 guards devices with BPF. This check passes an invalid descriptor, so a kernel with that
 // support fails with another error than EINVAL or ENOSYS.
 bool LacksDeviceFilter() {
   bpf_attr request;
@@ -89,7 +89,8 @@ void CheckPrograms(const Settings& settings, Report& report) {
   };
   want_gnu(base::BundledProgram("tar"), "volumes cannot be exported, moved or backed up",
            "GNU tar");
-  // Ubuntu's coreutils in Rust take GNU's flags too.
+  // Look only for "coreutils" in the version text, because Ubuntu's Rust coreutils accept GNU's
+  // flags too.
   want_gnu(base::Bundled("/bin/cp"),
            "new volumes lack the extended attributes of the image's files", "coreutils");
   want_gnu(base::BundledProgram("rm"), "temporary copies of volumes stay on the disk", "coreutils");

@@ -66,7 +66,8 @@ RuntimeMount TaskMount(const PlanMount& mount, const std::string& staged, int de
   if (mount.kind == PlanMount::Kind::kTmpfs) {
     options.insert(options.end(), {"nosuid", "nodev", mount.executable ? "exec" : "noexec"});
     Words own = base::SplitNonEmpty(mount.options, ",");
-    // Without a mode option, the supervisor takes the mode from the image's folder.
+    // Drop the default mode, which is the first option. The supervisor then takes the mode from the
+    // image's folder.
     if (mount.default_mode && defaults::InheritsTmpfsMode(defaults)) own.erase(own.begin());
     options.insert(options.end(), own.begin(), own.end());
     return {mount.target, "tmpfs", "tmpfs", options};

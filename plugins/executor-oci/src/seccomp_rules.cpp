@@ -135,7 +135,8 @@ void NarrowSockets(json* rules) {
 }
 
 void NarrowClone(json* rules) {
-  // A filter cannot read the flags of clone3. With ENOSYS the C library falls back to clone.
+  // Deny clone3, because a filter cannot read its flags. With ENOSYS the C library falls back to
+  // clone.
   Deny({"clone3"}, ENOSYS, rules);
   const auto always = [](const json& rule) { return Allows(rule) && !rule.contains("args"); };
   if (Extract({"clone"}, always, rules).empty()) return;

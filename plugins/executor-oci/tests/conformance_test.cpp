@@ -7,7 +7,8 @@ namespace {
 using conformance::ExecutorFactory;
 using conformance::ExecutorSuite;
 
-// Without CAP_SYS_ADMIN, the suite cannot make a rig and so cannot skip. It gets no cases instead.
+// Without CAP_SYS_ADMIN, no rig can be created, and the suite's cases cannot skip themselves. So
+// the suite gets no parameters.
 std::vector<ExecutorFactory> Factories() {
   if (!supervisor::OwnPermissions().Has(CAP_SYS_ADMIN)) return {};
   return {{"oci", [] { return std::make_unique<OciRig>(); }}};

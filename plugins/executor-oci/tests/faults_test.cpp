@@ -134,7 +134,7 @@ TEST_F(SlowStartTest, ItDoesNotKeepTheNodeFromStopping) {
   EXPECT_EQ(Output(), "image\n");
 }
 
-// The lock stands for a file server that does not answer.
+// Holding the volume's lock simulates a file server that does not answer.
 TEST_F(SlowStartTest, ItDoesNotKeepTheTaskFromStopping) {
   WriteText(rig_.AddLayer() + "/data/file", "image\n");
   AddMount(pb::Mount::VOLUME, "data", "/data");

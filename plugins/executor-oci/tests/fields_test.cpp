@@ -13,7 +13,7 @@ using testing::HasSubstr;
 
 class FieldsTest : public RuntimeFixture {};
 SWARM_WITH_EACH_RUNTIME(FieldsTest);
-// The machine with Debian's kernel has only cgroup v2, whatever the host has.
+// These cases also run in an emulated machine with Debian's kernel, which has only cgroup v2.
 INSTANTIATE_TEST_SUITE_P(DebiansKernel, FieldsTest, testing::Values("crun"));
 
 TEST_P(FieldsTest, TheImageSuppliesDefaultsForUnsetFields) {

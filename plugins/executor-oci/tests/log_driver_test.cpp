@@ -50,7 +50,7 @@ TEST(LogOptionsTest, InvalidOptionsAreRefusedAndIgnoredOptionsAreNoted) {
     EXPECT_THAT(Remarks("journald", {{"env", name}}), HasSubstr("reserved"));
   for (const char* key : {"labels", "syslog-tls-cert", "mode", "max-buffer-size"})
     EXPECT_THAT(Remarks("syslog", {{key, "x"}}), HasSubstr("not applied")) << key;
-  // Deployers may give journald any option, so none may choose the socket.
+  // Deployers may give journald any option, so no option may choose the socket.
   for (const char* key : {"syslog-address", "path"})
     EXPECT_THAT(Remarks("journald", {{key, "x"}}), HasSubstr("not applied"));
   EXPECT_EQ(Remarks("syslog", {{"mode", "non-blocking"}, {"cache-max-file", "2"}}), "");
@@ -66,7 +66,7 @@ TEST(LogOptionsTest, AnyAddressIsReadOrRefused) {
   }
 }
 
-// Create it before the rig, whose threads inherit the namespaces.
+// Enters new mount and network namespaces. Create it before the rig, whose threads inherit them.
 struct OwnNamespaces {
   const bool isolated = unshare(CLONE_NEWNS | CLONE_NEWNET) == 0 &&
                         mount("", "/", "", MS_PRIVATE | MS_REC, "") == 0 &&

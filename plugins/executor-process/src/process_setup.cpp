@@ -13,7 +13,8 @@
 namespace swarm::executor_process {
 namespace {
 
-// Returns the mount of a file in /etc, which the node's networks fill once the task is connected.
+// Returns the mount of a file in /etc. The file is written once the task is connected to its
+// networks.
 PlanMount MountOf(const std::string& file, const pb::Task& task, const NodeRules& rules) {
   PlanMount out;
   out.source = rules.state_dir + "/tasks/" + task.id() + "/" + file;

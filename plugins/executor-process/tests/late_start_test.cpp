@@ -111,7 +111,8 @@ INSTANTIATE_TEST_SUITE_P(Reads, LateStartTest, testing::Range(0, 4));
 // The helper program does not run until the test releases it.
 class LateHelperTest : public ProcessFixture {
  protected:
-  // Until then, a shell script stands in for the helper. `first` is the script's first command.
+  // Begins a start in which a shell script stands in for the helper until Release. `first` is the
+  // script's first command.
   Pending StartHeld(const std::string& first) {
     FileSystem& files = rig_.runtime().files();
     const std::string real = companion::FindProgram(files, "swarm-task", "").value();
@@ -134,7 +135,8 @@ class LateHelperTest : public ProcessFixture {
   const std::string go_ = rig_.folder() + "/go";
 };
 
-// Otherwise the next swarmd could stop or remove the task, and the helper would still start it.
+// If the task did not count as starting yet, the next swarmd could stop or remove it, and the
+// helper would still start it.
 TEST_F(LateHelperTest, TheTaskIsStartingBeforeTheHelperRuns) {
   const Pending start = StartHeld("");
   EXPECT_EQ(View().state, ProcessState::kStarting);
@@ -142,7 +144,7 @@ TEST_F(LateHelperTest, TheTaskIsStartingBeforeTheHelperRuns) {
   EXPECT_TRUE(Await(start).status.ok());
 }
 
-// During an upgrade, a swarmd of an earlier release starts the new program.
+// During an upgrade, a swarmd of an earlier release starts the new helper, and passes it no lock.
 TEST_F(LateHelperTest, AHelperThatInheritsNoLockTakesOne) {
   const Pending start = StartHeld("exec 3>&-");
   EXPECT_TRUE(Eventually([&] { return View().state == ProcessState::kPrepared; }));

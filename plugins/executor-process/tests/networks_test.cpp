@@ -139,7 +139,7 @@ TEST_F(NetworksTest, AnUnavailableNetworkIsRetriedWithTheSameProcess) {
   EXPECT_EQ(View().record.process, before.process);
 }
 
-// A swarmd that starts meanwhile removes cgroups that stay empty.
+// The task must already be in its cgroups, because a restarting swarmd removes empty cgroups.
 TEST_F(NetworksTest, ATaskThatWaitsIsInItsControlGroups) {
   const Pending start = StartHeld();
   const std::string groups = "/proc/" + std::to_string(View().record.process) + "/cgroup";
@@ -164,8 +164,8 @@ TEST_F(NetworksTest, ATaskThatWaitsIsStoppedAtOnce) {
 TEST_F(NetworksTest, OpeningTheGateSucceedsIfTheTaskHasJustStoppedWaiting) {
   const auto runtime = MakeRuntime();
   const TaskFolder folder(runtime->files(), rig_.folder());
-  // resolv.conf and hosts are pipes too. So the test can close the gate between the writes of these
-  // two files.
+  // The gate is the pipe "unconnected", at which the task waits. resolv.conf and hosts are pipes
+  // too, so that the test can close the gate between the writes of these two files.
   for (const char* name : {"unconnected", "resolv.conf", "hosts"}) {
     ASSERT_EQ(mkfifo(folder.file(name).c_str(), 0600), 0);
   }

@@ -1,4 +1,5 @@
-// The volumes of executors with supervisors, and the archives of all executors.
+// Tests the volumes of executors with supervisors, and the volume archives of all executors. A
+// *probe* examines a folder's contents and writers. A *sweep* deletes abandoned temporary folders.
 #include <gmock/gmock.h>
 #include <sys/mount.h>
 #include <sys/xattr.h>
@@ -46,7 +47,7 @@ TEST_F(VolumeStoreTest, VolumesAreFoundCreatedAndRemoved) {
   EXPECT_EQ(store().Create(fresh).code(), Code::kAlreadyExists);
   EXPECT_EQ(store().Create(VolumeClient::Named("../x")).code(), Code::kInvalidArgument);
   EXPECT_EQ(store().Export("old/sub").status().code(), Code::kNotFound);
-  // A folder can be read for `volume copy`, but no call deletes one.
+  // A folder's path is valid for `volume copy`, but Remove does not delete the folder.
   EXPECT_EQ(store().Remove(rig_.folder() + "/volumes/old"), Status::Ok());
   rig_.Restart();
   EXPECT_TRUE(HasOnly({"fresh", "old"}));

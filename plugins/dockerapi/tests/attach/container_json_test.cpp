@@ -1,5 +1,6 @@
 // Tests the JSON that the engine gets for a container on overlay networks, and the JSON that
-// clients see.
+// clients see. A *stand-in* is the engine's bridge network for an overlay network. The *gate*
+// delays a container's command until the container is connected.
 #include "attach/container_json.h"
 
 #include <gmock/gmock.h>

@@ -84,7 +84,7 @@ TEST_F(PoolTest, SinceComparesTheContainersOfOtherEnginesByAge) {
   EXPECT_THAT(rig_.Ask(line).body, AllOf(HasSubstr("young"), Not(HasSubstr("old"))));
   EXPECT_THAT(RequestsTo(db7_, "GET /containers/json").back().target,
               HasSubstr("since%22%3A%7B%22m%22%3Atrue"))
-      << "in the client's form, because engines refuse a mix of lists and maps";
+      << "the filter stays a map, because engines refuse a mix of lists and maps";
   EXPECT_THAT(RequestsTo(db8_, "GET /containers/json").back().target, Not(HasSubstr("since")));
   EXPECT_THAT(rig_.Ask(R"(GET /containers/json?filters={"before":["mark"]})").body,
               AllOf(HasSubstr("old"), Not(HasSubstr("young"))));
