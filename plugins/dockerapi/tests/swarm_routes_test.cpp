@@ -327,7 +327,7 @@ TEST_F(SwarmRoutesTest, AServiceIsCreatedWithDockersDefaultsAndTheIdsOfItsNetwor
   Expect(501, "POST /services/create", R"({"TaskTemplate":{"Runtime":"plugin"}})");
 }
 
-TEST_F(SwarmRoutesTest, ImagesArePinnedOnlyForClientsBeforeVersion30) {
+TEST_F(SwarmRoutesTest, ImagesArePinnedOnlyForClientsBeforeApi130) {
   rig_.SilenceRegistries();
   Expect(201, "POST /v1.30/services/create", kAppService);
   EXPECT_THAT(rig_.TakeCalls(), ElementsAre(HasSubstr(R"(image: "registry.invalid/app:1")")));
@@ -632,7 +632,7 @@ TEST_F(SwarmRoutesTest, APruneRemovesOnlyThisNodesUnneededVolumes) {
   Expect(400, R"(POST /volumes/prune?filters={"all":["perhaps"]})");
 }
 
-TEST_F(SwarmRoutesTest, OnlyAServiceWithVolumesGetsTheirNotices) {
+TEST_F(SwarmRoutesTest, OnlyAServiceWithVolumesGetsVolumeWarnings) {
   const std::string spec = R"({"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"a")";
   const std::string mounts =
       spec + R"(,"Mounts":[{"Type":"volume","Source":"v","Target":"/v"}]}}})";

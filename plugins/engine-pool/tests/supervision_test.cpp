@@ -99,7 +99,7 @@ TEST_F(SupervisionTest, TheWorkerEndsAfterFourSecondsAndTheNodeIsKept) {
   BecomeReady();
 }
 
-TEST_F(SupervisionTest, AnotherEngineGetsAWorkerOnlyAfterTheFormerOneHasEnded) {
+TEST_F(SupervisionTest, AReplacedEngineGetsAWorkerOnlyAfterTheOldWorkerHasEnded) {
   BecomeReady();
   EXPECT_THAT(Inspected("e2"), ElementsAre(Act::kLogReplaced, Act::kEndWorker, Act::kWait));
   EXPECT_THAT(Inspected("e2"), ElementsAre(Act::kWait));

@@ -55,7 +55,7 @@ TEST(TakeoverTest, ASupervisorLastsAsLongAsItsClaim) {
   EXPECT_EQ(ReasonToStop(all, "b", "1"), StopReason::kRemoval);
 }
 
-TEST(TakeoverTest, OneOfTwoAddressesKeepsAnEngine) {
+TEST(TakeoverTest, AnEngineWithTwoAddressesBelongsToOnlyOne) {
   EngineRegistry::All all = {{"a", RecordWith("a", {})}, {"b", RecordWith("b", {{kEngine, "e"}})}};
   const auto nowhere = [](const std::string&) { return std::string(); };
   EXPECT_EQ(DuplicateOf(all, "a", "e", nowhere), "b");

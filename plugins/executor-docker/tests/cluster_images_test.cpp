@@ -79,7 +79,7 @@ TEST_F(ClusterImagesTest, ALoadedImageIsHandedOverOnceAndNeverPulled) {
   EXPECT_EQ(Calls("POST /images/create"), 0);
 }
 
-TEST_F(ClusterImagesTest, AnEngineWithIdsOfItsOwnGetsAnImageOnce) {
+TEST_F(ClusterImagesTest, AnImageIsLoadedOnceEvenIfTheEngineGivesItAnotherId) {
   archives_.known = images::KnownImage{"id", true};
   engine().id_prefix = "manifest-of-";
   EXPECT_EQ(Prepare("t1"), Status::Ok());

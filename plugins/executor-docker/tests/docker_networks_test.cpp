@@ -201,7 +201,7 @@ TEST_F(DockerNetworksTest, ATaskOutlivesItsKilledEngine) {
 
 // The container is restarted by hand. Its task has ended then, so its program must not run a second
 // time beside the replacement. If swarmd has missed the exit, the container is connected again.
-TEST_F(DockerNetworksTest, ARestartedContainerHasNetworksOrWaits) {
+TEST_F(DockerNetworksTest, ARestartedContainerIsReconnectedOrWaitsAtItsGate) {
   Controller& task = Control(Connected("again", "cat /sys/class/net/net0/operstate; sleep 3600"));
   ASSERT_TRUE(Run(task, &Controller::Prepare).status.ok());
   ASSERT_TRUE(Run(task, &Controller::Start).status.ok());

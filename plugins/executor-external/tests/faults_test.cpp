@@ -166,7 +166,7 @@ TEST_P(FaultsTest, ACrashDuringAStartDoesNotStartTheTaskTwice) {
   EXPECT_THAT(program().ReadAll(task).texts(), ElementsAre("once\n"));
 }
 
-TEST_P(FaultsTest, ATaskThatCrashesEveryProgramFailsAlone) {
+TEST_P(FaultsTest, ATaskThatKeepsCrashingTheProgramFailsWithoutAffectingOthers) {
   Controller& other = Launched();
   const Pending wait = Begin(other, &Controller::Wait);
   for (const auto& [fault, method] : {std::pair{"crash at Prepare", &Controller::Prepare},
@@ -187,7 +187,7 @@ TEST_P(FaultsTest, ATaskThatCrashesEveryProgramFailsAlone) {
   ExpectEndByTermination(other, wait);
 }
 
-TEST_P(FaultsTest, AReplacementThatFailsSaysWhyAndFailsNoTask) {
+TEST_P(FaultsTest, AFailedProgramRestartSaysWhyAndFailsNoTask) {
   Controller& task = Launched();
   const Pending wait = Begin(task, &Controller::Wait);
   SetFault("exit");

@@ -51,7 +51,7 @@ TEST_P(FaultsTest, NothingIsLeftAfterAnEndOrAFailedStart) {
   EXPECT_THAT(Leftovers(), IsEmpty());
 }
 
-TEST_P(FaultsTest, AKilledSupervisorTakesItsContainerAlong) {
+TEST_P(FaultsTest, KillingTheSupervisorKillsItsContainer) {
   MakeShell("sleep 999");
   ASSERT_TRUE(StartUp().status.ok());
   const supervisor::ProcessRecord record = View().record;

@@ -85,7 +85,7 @@ TEST_P(MountsTest, TheImagesVolumesAreWritableOnAReadOnlyRoot) {
             "refused\nimage\nmore\n33 1777\n");
 }
 
-TEST_P(MountsTest, WithEarlierDefaultsAnyUserCanWriteToATmpfs) {
+TEST_P(MountsTest, AnyUserCanWriteToATmpfsBeforeDefaults3) {
   // runc 1.1.5 gives the tmpfs the folder's mode, whatever mode it is passed.
   if (std::string(GetParam()) == "crun") AddData();
   AddMount(pb::Mount::TMPFS, "", "/data");
@@ -114,7 +114,7 @@ TEST_P(MountsTest, AVolumeCanBeAFolderOfTheMachine) {
                                    " as type no-such-type: No such device");
 }
 
-TEST_P(MountsTest, AVolumeRemembersItsFirstDeviceButHidesNoFiles) {
+TEST_P(MountsTest, AVolumeRemembersItsFirstDeviceUnlessItHasLocalFiles) {
   pb::Mount& mount = AddMount(pb::Mount::VOLUME, "data", "/data");
   auto& options = *mount.mutable_volume_options()->mutable_driver_config()->mutable_options();
   options["type"] = "none";
@@ -154,7 +154,7 @@ TEST_P(MountsTest, TheImagesVolumeOutlivesTheTasksOfItsSlot) {
             2U);
 }
 
-TEST_P(MountsTest, ANewImageBringsItsFilesUntilATaskHasWritten) {
+TEST_P(MountsTest, ANewImageRefillsAVolumeUntilATaskHasWrittenToIt) {
   AddData();
   config().volumes = {"/data"};
   task_.set_service_id("sid");

@@ -126,7 +126,7 @@ TEST_F(VolumeStoreTest, AnArchiveThatIsCutAnywhereChangesNothing) {
   EXPECT_TRUE(HasOnly({"db"}));
 }
 
-TEST_F(VolumeStoreTest, AnImportCountsOnlyIfItsInputIsEnded) {
+TEST_F(VolumeStoreTest, AnImportTakesEffectOnlyAfterTheEndOfItsInput) {
   const std::string archive = Sh("mkdir -p new volumes/other; echo new > new/a; tar -C new -c .");
   auto aborted = store().BeginImport(VolumeClient::Named("aborted"), archive);
   const auto ended = store().BeginImport(VolumeClient::Named("ended"), archive);
@@ -169,7 +169,7 @@ TEST_F(VolumeStoreTest, AnArchiveWithoutARootEntryGetsASuitableRootOwner) {
   EXPECT_EQ(Sh("stat -c '%u:%g %a' volumes/{new,old}"), "70:71 700\n5:6 750\n");
 }
 
-TEST_F(VolumeStoreTest, OnlyFoldersThatTheNodeMadeAreListed) {
+TEST_F(VolumeStoreTest, OnlyBindFoldersThatTheNodeCreatedAreListed) {
   Sh("mkdir there");
   for (const std::string name : {"/made", "/there", "/read"}) {
     pb::Mount& mount = AddMount(pb::Mount::BIND, rig_.folder() + name, name + "-target");
@@ -229,7 +229,7 @@ TEST_F(VolumeStoreTest, AProbeTellsAnEmptiedFolderFromItsReplacement) {
   EXPECT_EQ(probe().state(), volumes::FolderProbe::NO_FOLDER);
 }
 
-TEST_F(VolumeStoreTest, AFolderThatIsGoneIsListedOnlyInTmp) {
+TEST_F(VolumeStoreTest, AMissingBindFolderIsListedOnlyIfItWasInTmp) {
   Sh(R"(printf '\0+/tmp/no/such/folder\n\0+/usr\0+/no/such/folder\n' > bind-folders)");
   rig_.Restart();
   EXPECT_TRUE(Eventually([&] { return store().List().size() == 1; }));

@@ -111,7 +111,7 @@ TEST_P(EveryNodeTest, ErrorsNameAnEngineThatIsDown) {
   EXPECT_EQ(AskJson("POST /networks/prune")["NetworksDeleted"][0], "n");
 }
 
-TEST_F(OwnEngineTest, AnEngineThatComesBackIsAskedForTheEventsSinceItsLastOne) {
+TEST_F(OwnEngineTest, EventsResumeAfterTheLastEventWhenAnEngineReconnects) {
   rig_.SetStanding(Standing::kWorker);
   db7_.On("GET /events", [](FakeConnection& connection, const FakeRequest& request) {
     const bool resumed = request.target.ends_with("since=1760000000.000000006");

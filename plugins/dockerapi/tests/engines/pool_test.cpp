@@ -160,7 +160,7 @@ TEST_F(PoolTest, AFullIdDoesNotWaitForOtherEngines) {
   EXPECT_EQ(AskJson(call)["Node"]["Name"], "db8");
 }
 
-TEST_F(PoolTest, AContainerIsNotRenamedToTheNameOfOneOnAnotherEngine) {
+TEST_F(PoolTest, ARenameFailsIfTheNameIsTakenOnAnotherEngine) {
   SetContainer(db7_, "one", "1", "one");
   SetContainer(db8_, "two", "2", "two");
   SetResponse(db7_, "POST /containers/1/rename", "", 204);

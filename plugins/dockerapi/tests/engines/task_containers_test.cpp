@@ -92,7 +92,8 @@ TEST_P(TaskContainersTest, AreFoundByIdPrefixAndName) {
     EXPECT_EQ(about["State"]["Running"], true);
     EXPECT_EQ(about["NetworkSettings"]["Networks"]["back"]["IPAddress"], "10.0.1.7");
     EXPECT_EQ(about["NetworkSettings"]["Ports"]["80/tcp"][0]["HostIp"], "10.0.0.9");
-    EXPECT_EQ(about["Status"]["ContainerStatus"]["ContainerID"], running_) << "the task's own fields are included";
+    EXPECT_EQ(about["Status"]["ContainerStatus"]["ContainerID"], running_)
+        << "the task's own fields are included";
   }
   EXPECT_EQ(AskJson("GET /containers/eeeeee/json")["State"]["ExitCode"], 3);
   // `ended_` is a task ID but not a container ID. `on_db7_` is a container that its engine no
