@@ -9,7 +9,7 @@
 namespace swarm::executor_docker {
 namespace {
 
-// The archives are the text "TAG ID", which the fake engine accepts.
+// Each image archive consists only of the text "TAG ID", which the fake engine accepts.
 class FakeArchives final : public images::Archives {
  public:
   std::shared_ptr<void> Pin(swarmd::v1::PinImageRequest request,
@@ -79,7 +79,7 @@ TEST_F(ClusterImagesTest, ALoadedImageIsHandedOverOnceAndNeverPulled) {
   EXPECT_EQ(Calls("POST /images/create"), 0);
 }
 
-TEST_F(ClusterImagesTest, AnEngineWithIdsOfItsOwnGetsAnImageOnce) {
+TEST_F(ClusterImagesTest, AnImageIsLoadedOnceEvenIfTheEngineGivesItAnotherId) {
   archives_.known = images::KnownImage{"id", true};
   engine().id_prefix = "manifest-of-";
   EXPECT_EQ(Prepare("t1"), Status::Ok());
