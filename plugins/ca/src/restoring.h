@@ -9,9 +9,10 @@
 
 namespace swarm::ca {
 
-// [blocking] Implements IdentityRestorer::RestoreIdentity. `kek` decrypts the former key, which is
-// needed only if the cluster cannot sign. The new key is not encrypted: the manager locks it when
-// it starts.
+// [blocking] Implements IdentityRestorer::RestoreIdentity. `former` is the folder with the node's
+// former certificates, or empty. `kek` decrypts the former key, which is needed only if an external
+// CA holds the cluster's root key. The new key is not encrypted: the manager locks it when it
+// starts.
 Status RestoreCertificate(Runtime& runtime, const std::string& state_dir, const std::string& kek,
                           const pb::Cluster& cluster, const std::vector<std::string>& managers,
                           const std::string& former);

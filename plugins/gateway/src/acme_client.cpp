@@ -29,8 +29,9 @@ std::string AdviceFor(const std::string& type) {
   return "the CA has refused the order";
 }
 
-// Probes whether `host` leads to the proxies. A CDN redirects to HTTPS, so any redirect causes a
-// second try with HTTPS. The redirect's target is ignored, because a stranger may own the domain.
+// Checks whether `host` leads to the nodes' proxies, by requesting a test challenge. A CDN
+// redirects to HTTPS, so any redirect causes a second try with HTTPS. The redirect's target is
+// ignored, because a stranger may own the domain.
 bool ProbeHost(AcmeSession& session, const std::string& host) {
   const auto fetch = [&](const std::string& scheme) {
     http::Request request{

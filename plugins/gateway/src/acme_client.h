@@ -18,7 +18,7 @@ struct OrderOutcome {
   std::string error = {};  // says what to check
   // The time until which the CA refuses further orders, or 0.
   Millis refused_until = 0;
-  bool unreachable = false;  // both the HTTP challenge and the probe before it failed
+  bool unreachable = false;  // both the HTTP challenge and Probe failed
 };
 
 // Threading: one user at a time. `done` runs on any thread.

@@ -116,8 +116,8 @@ constexpr const char* kForwarded = R"(
   acl readable var(req.hop) -m reg '^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$' '^[0-9a-fA-F]*:[0-9a-fA-F:.]+$'
 )";
 
-// The client is the last address in X-Forwarded-For that is not trusted, because the client may
-// have forged the earlier entries. An entry may have quotes, brackets, a zone and a port. An
+// The client is the last address in X-Forwarded-For that is not a trusted proxy, because the client
+// may have forged the earlier entries. An entry may have quotes, brackets, a zone and a port. An
 // unreadable entry stands for the unknown client 0.0.0.0, never for the proxy that wrote it.
 constexpr int kMostHops = 4;
 constexpr const char* kHop = R"cfg(

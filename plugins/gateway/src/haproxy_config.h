@@ -1,6 +1,6 @@
 // Generates HAProxy's configuration. Routes, rules and certificates are not part of it: they are
-// data, which is changed through the runtime API. Only a change of the trusted ranges or of the
-// header names needs a new process.
+// data, which is changed through the runtime API. A new process is needed only if the address
+// ranges of trusted proxies change, or the names of the response headers that services set.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -20,7 +20,7 @@ inline constexpr char kCertificateList[] = "site/.list";
 // The table that counts requests (http_req_cnt) and errors (gpc0) by domain.
 inline constexpr char kCounterTable[] = "sites";
 
-// The proxies answer the challenge with this token even if the application answers its own
+// The proxies answer the ACME challenge with this token even if the application answers its own
 // challenges.
 inline constexpr char kProbeToken[] = "swarmd-probe";
 

@@ -18,7 +18,7 @@ constexpr Duration kHangTimeout = std::chrono::seconds(15);
 constexpr Duration kInspectEvery = std::chrono::seconds(10);
 // Each unloaded certificate leaks about 34 KB in HAProxy.
 constexpr int kMostUnloaded = 500;
-// The size of the larger ring in haproxy_config.cpp.
+// The size of the larger ring buffer for request logs in haproxy_config.cpp.
 constexpr std::size_t kMostLogBytes = 2'000'000;
 
 // HAProxy's counters have 32 bits.
@@ -137,7 +137,7 @@ void NodeProxy::Tick() {
   const auto failed_before = std::exchange(failing_hosts_, failures_.List(clock_.SteadyNow()));
   // One refused certificate does not keep the node from serving the other domains.
   if (asked || error_ != before || failing_hosts_ != failed_before) report_(error);
-  // Keep ticking without sites while a draining process has yet to be reaped.
+  // Even without sites, keep the timer running until a draining process has been reaped.
   if (!wanted_->by_host.empty() || haproxy_.HasChildren()) {
     timer_ = loop_.After(kCheckEvery, [this] { Tick(); });
   }
@@ -212,7 +212,8 @@ void NodeProxy::ReplaceIfNeeded() {
   if (loader_->Get(kFingerprintKey) != haproxy_.Fingerprint(*wanted_))
     why = "its binary or its settings have changed";
   if (why == nullptr) return;
-  // The earlier process still answers on its open connections, so it needs new passwords too.
+  // Update the old process before replacing it. It still answers on its open connections, so it
+  // needs the new passwords too.
   for (Result<bool> done = loader_->Get(kFingerprintKey).empty(); done.ok() && !*done;)
     done = loader_->Step(*wanted_);
   // Keep the old process's request log: any deployer can cause a replacement, and must not thereby

@@ -1,4 +1,5 @@
-// Keeps this node's proxy running while there are sites, and loads them into it.
+// Keeps this node's proxy (HAProxy) running while there are sites, and loads them into it. A site
+// is one host with its routes and its certificate.
 // Threading: [loop], a blocking one.
 #pragma once
 

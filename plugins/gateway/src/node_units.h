@@ -1,5 +1,5 @@
-// The plugin's units on every node. NodeGateway owns the proxy. WorkerLink and ManagerLink tell
-// NodeGateway how to reach the managers.
+// The plugin's units on every node. NodeGateway owns the node's HAProxy. WorkerLink and ManagerLink
+// tell NodeGateway how to reach the managers.
 // Threading: [main].
 #pragma once
 

@@ -95,8 +95,9 @@ void OrderFailed(const Authority& authority, const std::string& error, Millis re
                  Millis now, api::StoredHost* host) {
   api::StoredHost::Orders& orders = *host->mutable_orders();
   Millis pause = ToMillis(WallTime(kRetries.At(orders.failures())));
-  // If the host is unreachable, keep the tokens of kFailures for the moment when a probe succeeds.
-  // Orders continue at a slow rate, because a leader behind NAT may never reach its own address.
+  // If the host is unreachable, retry no faster than kFailures refills, so that tokens are left
+  // once the leader reaches the host (see HostReached). Orders continue at a slow rate, because a
+  // leader behind NAT may never reach its own address.
   if (orders.unreachable()) pause = std::max(pause, kFailures.refill);
   // A short-lived certificate gets several attempts at renewal before it expires.
   if (const auto& ordered = host->ordered(); now < ordered.ends_at()) {

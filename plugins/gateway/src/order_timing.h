@@ -42,7 +42,8 @@ void OrderSucceeded(const Authority& authority, const Bundle& bundle, Millis now
 void OrderFailed(const Authority& authority, const std::string& error, Millis refused_until,
                  Millis now, api::StoredHost* host);
 
-// Notes a successful probe. If the host was unreachable, its retry delay is cleared.
+// Notes that the leader has reached the host over HTTP (AcmeClient::Probe). If the host was
+// unreachable, its retry delay is cleared.
 void HostReached(api::StoredHost* host);
 // Forgets orders that were made while the clock was far ahead, because they would delay the next
 // order until that date. Returns whether there were any.

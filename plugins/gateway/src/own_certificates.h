@@ -1,4 +1,5 @@
-// The certificates that users keep in secrets. Threading: one user at a time.
+// The TLS certificates that users provide themselves, in secrets.
+// Threading: one user at a time.
 #pragma once
 
 #include <map>

@@ -110,7 +110,7 @@ api::ListRequestsResponse AnswerQuery(const api::RequestQuery& query, std::strin
     const std::size_t start = lines.rfind('\n') + 1;
     const std::vector<std::string> words = base::Split(lines.substr(start), ' ');
     lines = lines.substr(0, std::max<std::size_t>(start, 1) - 1);
-    // A failed handshake has a line of another form.
+    // Skip lines of another form, such as those of failed TLS handshakes.
     if (words.size() < 10 || words[0].find_first_not_of("0123456789") != std::string::npos)
       continue;
     if (NumberIn(words[0]) <= query.after()) break;
@@ -119,7 +119,7 @@ api::ListRequestsResponse AnswerQuery(const api::RequestQuery& query, std::strin
         (!host.empty() && std::ranges::count(NamesCovering(words[8]), host) == 0))
       continue;
     api::LoggedRequest request = RequestOf(words);
-    // The ring of failed requests also contains requests whose retry succeeded.
+    // HAProxy's log of failed requests also contains requests whose retry succeeded.
     if (query.request().failed() && request.failure().empty()) continue;
     BlameNetwork(words[2], broken, &request);
     out.set_more(std::cmp_greater_equal(out.requests_size(), query.request().limit()));

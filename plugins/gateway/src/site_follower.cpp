@@ -52,8 +52,8 @@ void SiteFollower::Answer(const api::RequestQuery& query) {
 void SiteFollower::Apply(const api::SiteChanges& changes) {
   for (const api::Site& site : changes.sites()) {
     if (session_.listed) session_.listed->insert(site.host());
-    // A leader of an older release knows no passwords or allowed addresses, and must not remove a
-    // site's protection.
+    // A leader of an older release, which sends no `trusted`, knows no passwords or allowed
+    // addresses. Ignore its version of a protected site, so that the protection stays.
     const auto known = wanted_.by_host.find(site.host());
     if (!changes.has_trusted() && known != wanted_.by_host.end() &&
         std::ranges::any_of(known->second.routes(), IsProtected))

@@ -1,5 +1,6 @@
-// The node's side of swarmd.v1.GatewayNodes: it gets the sites from the leader, and passes them to
-// the proxy. While no manager answers, the proxy keeps its current sites.
+// The node's side of swarmd.v1.GatewayNodes: it gets the sites (hosts with their routes and
+// certificates) from the leader, and passes them to HAProxy. While no manager answers, the proxy
+// keeps its current sites.
 // Threading: [loop], a blocking one.
 #pragma once
 

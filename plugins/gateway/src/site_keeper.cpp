@@ -86,8 +86,8 @@ void SiteKeeper::OnCommit(const Commit& commit) {
         reviews_.Set(host, 0);
       }
     } else if (event.table == Table::kTask) {
-      // Review at once, because the proxies must switch to a new mesh port before the last task at
-      // the old port stops serving.
+      // Review at once, because the proxies must move to a new port of the routing mesh before the
+      // last task at the old port stops serving.
       for (const std::string& host : table_.HostsOf(event.task->service_id)) {
         if (hosts_.contains(host) && hosts_.at(host).follows_tasks) reviews_.Set(host, 0);
       }
@@ -126,7 +126,7 @@ void SiteKeeper::Step() {
   stepping_soon_ = false;
   timer_.reset();
   const Millis now = ToMillis(context_.Now());
-  // The clock was set back, so the planned times may lie far ahead.
+  // If the clock was set back, review all hosts, because their planned times may lie far ahead.
   if (std::exchange(last_step_, now) > now + kClockTolerance) {
     for (const auto& [name, host] : hosts_) reviews_.Set(name, 0);
   }

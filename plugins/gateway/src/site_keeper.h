@@ -111,7 +111,7 @@ class SiteKeeper final : public ComponentLogic {
   std::map<std::string, Order> orders_;  // by host
   DueQueue planned_probes_;
   std::map<std::string, std::unique_ptr<Subscription>> probes_;  // by host
-  std::set<std::string> failing_hosts_;                          // hosts
+  std::set<std::string> failing_hosts_;
   std::string order_obstacle_;  // why the orders that are due do not begin
   Millis waits_for_proxies_since_ = kNever;
 

@@ -39,7 +39,8 @@ Status SiteLoader::Read() {
     const auto words = base::Split(line, ' ');
     if (words.size() == 3) entries_[words[1]] = words[2];
   }
-  // A swarmd that was killed may have left a transaction, which would block all others.
+  // Abort any certificate transaction that a killed swarmd has left open in HAProxy, because it
+  // would block all other transactions.
   SWARM_ASSIGN_OR_RETURN(const std::string names, ask_("show ssl cert"));
   for (const std::string& line : base::SplitNonEmpty(names, "\n")) {
     if (line.starts_with('*'))

@@ -1,5 +1,6 @@
-// Makes a running HAProxy serve the wanted sites, through its runtime API. The process's map also
-// says which certificates it has, so a new swarmd changes only what differs.
+// Makes a running HAProxy serve the wanted sites (hosts with their routes and certificates),
+// through its runtime API. The process's lookup map (see site_map.h) also says which certificates
+// it has, so a new swarmd changes only what differs.
 // Threading: [blocking], one caller at a time.
 #pragma once
 

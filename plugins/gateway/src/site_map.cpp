@@ -61,7 +61,8 @@ void AddRules(const api::Site::Route& route, MapEntries* out) {
   }
 }
 
-// haproxy_config.cpp has a rule for each flag.
+// Returns the value of a route's map entry (see site_map.h). haproxy_config.cpp has a rule for each
+// flag.
 std::string ValueOf(const std::string& host, const api::Site::Route& route, bool checks_spelling) {
   const api::RouteRules& rules = route.rules();
   std::string flags = "-";

@@ -1,6 +1,6 @@
-// Encodes the sites as entries of HAProxy's single map. A lookup finds the longest key that is a
-// prefix of the given text. Keys that begin with a colon are internal: no request's host and path
-// match them.
+// Encodes the sites (hosts with their routes) as entries of HAProxy's single map. A lookup finds
+// the longest key that is a prefix of the given text. Keys that begin with a colon are internal: no
+// request's host and path match them.
 //
 //   shop.test/api/                PORT:HOST:SERVICE:BACKEND:FLAGS:RATE:_PATH:_STRIPPED:REDIRECT
 //   :account                      the thumbprint of the ACME account's key

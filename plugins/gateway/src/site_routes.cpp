@@ -32,8 +32,9 @@ std::set<std::uint32_t> ServingTasks(const Reader& store, const pb::Service& ser
   return ends;
 }
 
-// Returns the mesh port for the claim's requests. While an update moves the service's tasks to a
-// new mesh port, this is the port with more tasks. See domains::ProtectionOfPorts.
+// Returns the port of the routing mesh that gets the requests of a claim (one service's host and
+// path, see domain_table.h). While an update moves the service's tasks to a new mesh port, this is
+// the port with more tasks. See domains::ProtectionOfPorts.
 std::uint16_t ServingPort(const Reader& store, const Claim& claim, SiteNeeds* needs) {
   // By port: the number of serving tasks, the number of running tasks, and whether the port is the
   // newest.
@@ -146,7 +147,7 @@ SiteNeeds AddRoutes(const Reader& store, const std::vector<Claim>& claims, api::
 Status CheckManagersKnowRules(const Reader& store) {
   SWARM_ASSIGN_OR_RETURN(const auto nodes, store.Find<pb::Node>(By::All()));
   for (const auto& node : nodes) {
-    // Only the gateway of release 0.3 lacks rules.
+    // Only the gateway of release 0.3 ignores passwords and allowed addresses.
     const auto& labels = node->description().engine().labels();
     const auto release = labels.find(std::string(defaults::kAgentVersionLabel));
     if ((node->role() != pb::MANAGER && node->spec().desired_role() != pb::MANAGER) ||

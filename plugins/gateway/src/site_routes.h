@@ -7,8 +7,8 @@
 
 namespace swarm::gateway {
 
-// Returns the service's rule labels, with the logins and tasks that they refer to. If this fails,
-// the service's routes answer with 503.
+// Returns the service's `swarm.domain.*` labels, with the logins and tasks that they refer to. If
+// this fails, the service's routes answer with 503.
 Result<RuleLabels> RulesOf(const Reader& store, const pb::Service& service);
 
 struct SiteNeeds {

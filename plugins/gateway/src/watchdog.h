@@ -1,5 +1,6 @@
 // Keeps the proxy running from the time swarmd exits until the next swarmd has reached the leader.
-// The helper program swarm-gateway does this, and holds the sites in its memory.
+// The helper program swarm-gateway does this, and holds the routes and certificates (the sites) in
+// its memory.
 // Threading: [blocking], one caller at a time.
 #pragma once
 

@@ -16,8 +16,8 @@ namespace swarm::network_overlay {
 
 class PeerLearner {
  public:
-  // Call this in the namespace of the switch (see switch.h). Returns nothing if its tunnels have no
-  // forwarding entry for another node.
+  // Call this in the switch, the network namespace that carries the tasks' traffic (switch.h).
+  // Returns nothing if its tunnels have no forwarding entry for another node.
   static std::optional<PeerLearner> Open(const links::NetworkNamespace& host);
   // Reads some of the packets that have come since the last call.
   void Learn();

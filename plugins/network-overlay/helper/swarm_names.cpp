@@ -5,8 +5,9 @@
 //
 // It goes to the background, and gets its sockets and all names through the channel
 // (name_channel.h). When swarmd is gone, it answers from the names that it has, until the next
-// swarmd replaces it or the switch is removed. It stays in the host's network namespace, and
-// queries the machine's name servers from there.
+// swarmd replaces it or the switch (the network namespace that carries the tasks' traffic, see
+// switch.h) is removed. It stays in the host's network namespace, and queries the machine's name
+// servers from there.
 #include <fcntl.h>
 #include <poll.h>
 #include <spdlog/logger.h>

@@ -31,7 +31,8 @@ std::string MacOf(std::string_view address);
 
 // The longest prefix of a subnet that has room for twins.
 inline constexpr int kTwinPrefix = 96;
-// The subnet of the twins at the gateway, on the uplink and on the ingress network.
+// The subnet of the twins that swarmd uses internally: on the tasks' gateway bridge, on the uplink
+// to the host (both in switch.h) and on the ingress network.
 base::IpPrefix OwnIpv6Subnet();
 base::IpPrefix OwnTwin(const links::Prefix& address);
 // Returns the twin, with a prefix length if `address` has one, or "" if `address` is not IPv4.

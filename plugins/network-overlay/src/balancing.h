@@ -4,9 +4,9 @@
 // caller's address. Only the first packet of a connection passes the rules, so a task that is taken
 // out of the rules keeps its connections.
 //
-// When a client connects to a published port, the host passes the connection to the switch (see
-// switch.h), keeping the client's address. The switch chooses a task of the service anywhere in the
-// cluster, and reaches it as follows:
+// When a client connects to a published port, the host passes the connection to the switch (the
+// network namespace that carries the tasks' traffic, see switch.h), keeping the client's address.
+// The switch chooses a task of the service anywhere in the cluster, and reaches it as follows:
 //
 //   task on this node            at its address on the gateway
 //   task on another swarmd       at its address on the ingress network, on the published port. That
@@ -39,7 +39,8 @@ inline constexpr std::uint16_t kNameServerPortOnNetworks = 65053;
 
 struct VirtualIp {
   std::string address = {};
-  // The addresses of the ready tasks, ordered by slot. If empty, connections are refused.
+  // The addresses of the ready tasks, in a stable order (see services.h). If empty, connections are
+  // refused.
   std::vector<std::string> tasks = {};
   // Addresses of the tasks whose outgoing connections appear to come from the virtual IP.
   std::vector<std::string> callers = {};
@@ -79,7 +80,7 @@ struct PublishedTask {
   std::uint16_t target = 0;
   bool on_swarmd = false;
   bool ready = true;
-  bool ipv6 = false;  // the task has the twins of its addresses
+  bool ipv6 = false;  // the task also has IPv6 addresses (see addresses.h)
 
   friend bool operator==(const PublishedTask&, const PublishedTask&) = default;
 };

@@ -15,7 +15,8 @@ namespace {
 // and the address of a VPN may appear late.
 constexpr Duration kListenRetryDelay = std::chrono::seconds(2);
 
-// Reports which nodes accept TCP streams, and extracts the leader's notices from the packets.
+// Reports which nodes accept TCP streams, and extracts from the packets the notices that tell a
+// disconnected worker the leader's address.
 class WatchedTransport final : public gossip::Transport {
  public:
   using Seen = std::function<void(const gossip::Endpoint& to, bool works)>;

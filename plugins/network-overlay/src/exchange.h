@@ -1,5 +1,6 @@
-// This node's member of the gossip cluster. It has its own loop, so that it answers other nodes in
-// time even while slow kernel calls are running.
+// This node's member of the gossip cluster, through which nodes exchange records about their tasks.
+// It has its own loop, so that it answers other nodes in time even while slow kernel calls are
+// running.
 #pragma once
 
 #include <atomic>
@@ -38,8 +39,8 @@ class Exchange {
     Function<void(RecordNews)> news;
     Function<void(gossip::KnownMember)> member;
     PortSeen seen;
-    // Another node has called Spread. Call ConfirmSpread once the records of all earlier `news`
-    // calls are in effect.
+    // Another node has called Spread, and waits until this node has applied its records. Call
+    // ConfirmSpread once the records of all earlier `news` calls are in effect.
     Function<void(std::uint64_t id)> spread;
     attachment::SilentMachines::Watcher silent;
     Function<void(const std::string& member)> expired;

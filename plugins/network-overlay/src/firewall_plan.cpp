@@ -25,7 +25,7 @@ bool HasAnyOf(std::string_view name, std::initializer_list<std::string_view> par
 }
 
 // Docker, ufw and firewalld keep the operator's rules in these chains. A rule there that drops
-// everything is meant for tasks too.
+// everything is meant for tasks too, so swarmd does not add its rules in front of it.
 bool IsOperatorsChain(std::string_view name) {
   return HasAnyOf(name, {"DOCKER-USER", "-user-forward", "FORWARD_POLICIES", "FORWARD_direct"});
 }

@@ -1,5 +1,6 @@
-// Plans the rules that a switch (see switch.h) needs in the tables of the host's firewall. Pure
-// functions, with no dependency on the core.
+// Plans the rules that a switch (the network namespace that carries the tasks' traffic, see
+// switch.h) needs in the tables of the host's firewall. Pure functions, with no dependency on the
+// core.
 //
 // A packet that one table accepts is still dropped by another, so each table that drops forwarded
 // packets by default needs rules of its own. They go right before the default drop, which is the

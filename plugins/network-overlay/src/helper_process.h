@@ -1,4 +1,5 @@
-// Starts and stops the helper programs of a switch, which go to the background and outlive swarmd.
+// Starts and stops the helper programs swarm-switch and swarm-names, which go to the background and
+// outlive swarmd.
 #pragma once
 
 #include <string>

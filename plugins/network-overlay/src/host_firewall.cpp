@@ -16,8 +16,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// How many calls skip firewall-cmd after it has failed: half a minute with the default
-// repair_interval.
+// How many calls of OpenFirewalld2 skip firewall-cmd after it has failed: half a minute with the
+// default repair_interval.
 constexpr int kSkippedAfterFailure = 3;
 
 // Returns the start of a program's output, for use in a label.

@@ -1,5 +1,6 @@
-// Lets the packets of a switch through the host's firewalls: nftables, both kinds of iptables, and
-// the tools built on them. Does not depend on the core, so the helper program can use it.
+// Lets the packets of the switch (the network namespace that carries the tasks' traffic, see
+// switch.h) through the host's firewalls: nftables, both kinds of iptables, and the tools built on
+// them. Does not depend on the core, so the helper program can use it.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-// What the host does for published ports: it passes them to the switch.
+// The host's nftables rules for published ports. They forward connections to the switch, the
+// network namespace that carries the tasks' traffic (switch.h).
 #include <algorithm>
 
 #include "balancing.h"
@@ -18,9 +19,10 @@ namespace {
 // instead, it would track their senders, and keep refusing them after their port is published. The
 // chain comes after IPVS, which needs no listening program.
 //
-// Only the chain `from_host` matches the ports for domains, so no packet from outside reaches them.
-// If such a port has no task, connections must reach neither a published port nor a local program
-// with the same port number. The first rule of `own` refuses them.
+// The set `internal` has the ports at which this node's domain proxy (HAProxy) reaches tasks. Only
+// the chain `from_host` matches these ports, so no packet from outside reaches them. If such a port
+// has no task, connections must reach neither a published port nor a local program with the same
+// port number. The first rule of `own` refuses them.
 constexpr std::string_view kHostTable = R"(
   set internal {
     type inet_proto . inet_service
@@ -74,9 +76,10 @@ constexpr std::string_view kHostTable = R"(
   }
 )";
 
-// The domain proxy names its preferred task by connecting to 127.76.x.y. The switch sees only its
-// own address as the destination, so this rule moves x.y into the source address
-// 240.76.x.y, which no network uses.
+// For sticky sessions, the domain proxy must reach one particular task. It connects to 127.76.x.y,
+// where x.y are the last two bytes of that task's ingress address. The chain `to_switch` replaces
+// that destination, so this rule passes x.y to the switch in the source address 240.76.x.y, which
+// no network uses.
 constexpr std::string_view kPreferredTask = R"(
   chain preferred_task {
     type nat hook postrouting priority srcnat - 1

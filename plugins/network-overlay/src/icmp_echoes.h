@@ -1,4 +1,5 @@
-// Echo requests as `ping` sends them, from the network namespace of the switch.
+// Echo requests as `ping` sends them, from the switch (the network namespace that carries the
+// tasks' traffic, see switch.h).
 #pragma once
 
 #include <memory>

@@ -8,7 +8,7 @@
 
 namespace swarm::network_overlay {
 
-// A switch also works without these features.
+// The tasks' networks also work without these features.
 struct OptionalFeatures {
   bool timeouts = true;  // `ct timeout`
   bool sockets = true;   // `socket transparent`
@@ -17,7 +17,7 @@ struct OptionalFeatures {
 // Only the first call asks the kernel.
 OptionalFeatures KernelFeatures();
 
-// Returns the missing options that a switch needs, such as "CONFIG_VETH".
+// Returns the missing options that the tasks' networks need, such as "CONFIG_VETH".
 std::vector<std::string> MissingKernelOptions();
 
 }  // namespace swarm::network_overlay

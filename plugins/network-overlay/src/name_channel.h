@@ -1,4 +1,5 @@
-// A connection between swarmd and swarm-names: a unix socket with one NameMessage in each packet.
+// A connection between swarmd and swarm-names, the helper that answers the tasks' DNS queries: a
+// unix socket with one NameMessage in each packet.
 #pragma once
 
 #include <optional>
@@ -14,7 +15,8 @@ struct NameHandover {
   base::Fd tcp;
   // A listening socket in the switch's namespace. The next swarmd connects to it to get a handover.
   base::Fd listener;
-  // The connection to the swarm-names process that still answers, if any. SYNC tells it to stop.
+  // The connection to the swarm-names process that still answers, if any. A SYNC message tells it
+  // to stop.
   base::Fd predecessor;
   NameTable table;
 };

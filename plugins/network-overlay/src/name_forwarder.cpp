@@ -27,8 +27,8 @@ using boost::system::error_code;
 
 constexpr std::size_t kMostServers = 3;
 
-// The namespace is opened anew each time, because keeping it open would keep the task's interfaces
-// alive after the task has exited.
+// Opens `socket` in the network namespace `from`. The namespace is opened anew each time, because
+// keeping it open would keep the task's interfaces alive after the task has exited.
 template <class Socket>
 bool OpenSocketIn(const NamespacePath& from, Socket& socket,
                   const typename Socket::endpoint_type& to) {
@@ -59,7 +59,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
         done_(std::move(done)),
         timer_(forwarder.io_) {}
 
-  // Servers that were asked before may still answer.
+  // Sends the query to the next server. Servers that were asked before may still answer.
   void AskNext() {
     if (next_ == question_.servers.size()) {
       if (waiting_for_ == 0) Finish({});

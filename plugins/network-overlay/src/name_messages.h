@@ -1,4 +1,5 @@
-// The names of a node as messages, so that they can be passed between processes. Pure.
+// Encodes the DNS names that a node serves as messages, so that swarmd can pass them to its name
+// server process. Pure functions.
 #pragma once
 
 #include <map>
@@ -9,7 +10,7 @@
 
 namespace swarm::network_overlay {
 
-// `id` is the endpoint's ID, or the gateway address of the Asker.
+// `id` is the endpoint's ID, or the gateway address of the Asker, a local task that sends queries.
 NameMessage NameMessageOf(NameMessage::Kind kind, const std::string& network = "",
                           const std::string& id = "");
 NameMessage NameMessageOf(const Endpoint& endpoint);

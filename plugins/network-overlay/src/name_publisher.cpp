@@ -23,13 +23,14 @@ constexpr const char* kNameProgram = "swarm-names";
 // Shorter than the timeouts of resolvers, so that they do not notice a killed helper.
 constexpr Duration kSuperviseEvery = std::chrono::seconds(1);
 constexpr int kMostUnanswered = 4;
-// A runnable helper gets more time, but not unlimited time: it may be in an endless loop.
+// A helper that runs or waits for a CPU may leave more pings unanswered, but not any number: it may
+// be in an endless loop.
 constexpr int kMostUnansweredIfRunnable = 30;
 constexpr int kLastChanceMilliseconds = 2000;
 
 // Opens the unix socket for handovers. `call` is bind or connect. Its abstract address belongs to
-// its network namespace, so only a process that can enter the switch reaches it, and it leaves no
-// file behind.
+// its network namespace, so only a process that can enter the switch's namespace (see switch.h)
+// reaches it, and it leaves no file behind.
 base::Fd HandoverSocket(const std::string& address, decltype(&connect) call) {
   sockaddr_un at{};
   at.sun_family = AF_UNIX;

@@ -1,5 +1,6 @@
-// Sends this node's names to the helper program swarm-names, and keeps that program running. The
-// helper answers the tasks' queries, so tasks do not notice whether swarmd runs.
+// Sends the DNS names that this node serves to the helper program swarm-names, and keeps that
+// program running. The helper answers the tasks' queries, so tasks do not notice whether swarmd
+// runs.
 //
 // At each start, swarmd takes the sockets and the names from the running helper and replaces it, so
 // an upgrade reaches the helper too. Names that came from the old helper are *stale* until they are

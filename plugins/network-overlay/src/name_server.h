@@ -1,5 +1,6 @@
 // Answers the DNS queries that this node's tasks send to 127.0.0.11. The server listens once, in
-// the switch, and identifies a task by its address at the gateway. It forwards unknown names.
+// the switch (the network namespace that carries the tasks' traffic, see switch.h), and identifies
+// a task by the task's address on the switch's gateway bridge. It forwards unknown names.
 #pragma once
 
 #include <chrono>

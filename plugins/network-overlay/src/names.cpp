@@ -21,7 +21,8 @@ struct Names::Network {
 
     friend auto operator<=>(const Target&, const Target&) = default;
   };
-  // Whether the task is lost, and its name. Another task may have the address of a lost task.
+  // The answer to a reverse lookup: whether the task's node is dead, and the task's name. Live
+  // tasks sort first, because a new task may have the address of a task on a dead node.
   using Pointer = std::pair<bool, std::string>;
   // A Meaning is a Target or a Pointer. Several endpoints may give a name the same Meaning, so each
   // is reference-counted.
@@ -63,7 +64,8 @@ struct Names::Network {
     CountTask(endpoint, endpoint.name, change);
     for (const std::string& other : endpoint.task_names) CountTask(endpoint, other, change);
     // Some servers authenticate by name: they look up the caller's address, then the resulting
-    // name. So the virtual IP of a task that calls as its service needs a reverse entry.
+    // name. So the virtual IP of a service needs a reverse entry if its task's connections appear
+    // to come from that IP.
     for (const std::string& address : {endpoint.virtual_ip, endpoint.virtual_ip6}) {
       if (endpoint.calls_as_service && !address.empty())
         Count(pointers, address, Pointer(endpoint.lost, endpoint.service), change);

@@ -182,7 +182,7 @@ Status Overlay::OpenSwitch() {
   serves_names_ = true;
   if (stopped_) return Status::Ok();
   host_watch_ = std::make_unique<HostWatch>(*parts_.loop, [this] { RepairHost(); });
-  // The switch may be left from an earlier run.
+  // Remove stale tasks and networks, because the switch may be left from an earlier run.
   ReconcileSoon();
   return Status::Ok();
 }

@@ -1,5 +1,5 @@
-// This node's part in overlay networks. It combines the node's tasks with the records of other
-// nodes, and programs the kernel accordingly. See README.md for a diagram.
+// This node's part in overlay networks. It combines the node's tasks with the records that other
+// nodes publish through gossip, and programs the kernel accordingly. See README.md for a diagram.
 // Threading: [loop], which may block.
 #pragma once
 

@@ -23,7 +23,8 @@ void Overlay::SetDataPathAddress(const std::string& address) {
     // Ignore a loopback address. `address` may also be the name of an interface that no longer
     // exists. Keep such a name, so that the switch reports it as an error.
     data_path_ = base::IpAddress::Parse(address) && IsLoopback(address) ? "" : address;
-    // The node's first description must have the label, or `status` would check the wrong address.
+    // Set the label now. The node's first description must have it, or `swarmctl status` would
+    // check the wrong address.
     if (!data_path_.empty()) parts_.describe(network_report::kDataPathLabel, data_path_);
   } else if (configured != address) {
     parts_.log.Warn("The data path address is ignored, because this plugin has the setting address",
@@ -94,7 +95,7 @@ void Overlay::StartExchange() {
     return;
   }
   if (*name != last_name) former_name_ = last_name;
-  // Drop events that the exchange at an earlier address has left on the loop.
+  // Drop events that an earlier Exchange, at a former address of this node, has left on the loop.
   const auto on_loop = [this](auto handler) {
     return Bind(std::weak_ptr(parts_.loop), weak_from_this(),
                 [this, address = address_, handler](const auto&... arguments) {

@@ -1,4 +1,4 @@
-// Turns the records of all nodes about the networks' tasks into kernel rules and DNS names.
+// Turns the gossip records of all nodes about the networks' tasks into kernel rules and DNS names.
 #include <algorithm>
 #include <utility>
 
@@ -127,7 +127,8 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
     for (const std::string& address : network.peers.Contested()) ResolveClaims(network, address);
   }
   if (member.alive || stopped_) return;
-  // UDP senders are balanced anew. TCP connections stay, because the member's tasks may still run.
+  // Flush the UDP flows to the dead member's tasks, so that their senders get other tasks. TCP
+  // connections stay, because the member's tasks may still run.
   ApplyChanges();
   switch_->ForgetConnections(addresses, links::Connections::kUdp);
 }

@@ -16,7 +16,8 @@ namespace {
 constexpr Duration kAloneAfter = std::chrono::seconds(15);
 // After a restart, it takes some seconds until nodes whose swarmd is stopped appear as peers.
 constexpr Duration kPeersKnownAfter = std::chrono::seconds(10);
-// The lists are limited, because labels are replicated to all managers.
+// The lists of failures are limited, because they go into node labels, which are replicated to all
+// managers.
 constexpr std::size_t kMostFailingNodes = 16;
 constexpr std::size_t kMostFailingPorts = 16;
 
@@ -31,7 +32,8 @@ std::string FailingEntry(std::string_view where, const std::set<std::uint16_t>& 
 TaskTarget TargetOf(const PublishedService& service, const PublishedTask& task, std::string node) {
   const std::string& ingress = task.ingress_address;
   if (service.internal) {
-    // See mesh::kMeshSubnet.
+    // The domain proxy reaches one particular task at 127.76.x.y, where x.y is the end of the
+    // task's ingress address. See mesh::kMeshSubnet.
     const std::string own = "127.76" + ingress.substr(ingress.find('.', ingress.find('.') + 1));
     return {std::move(node), service.published, true, own, service.published};
   }
@@ -143,7 +145,8 @@ void Overlay::KeepRoutesTo(const ReachPeer& peer) {
   }
 }
 
-// Returns whether any lost services are left.
+// Removes entries from Network::lost_services: all of them, or else those of nodes that the
+// managers have given up. Returns whether any entries are left.
 bool Overlay::ForgetLostServices(bool all) {
   bool any = false;
   for (auto& [id, network] : networks_) {

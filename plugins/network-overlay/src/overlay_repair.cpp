@@ -22,7 +22,8 @@ void Overlay::RepairHost() {
       parts_.log.Warn("Overlay networks are not in the expected state on this node",
                       {{"error", kept.message()}});
     }
-    // The helper that holds the snapshot may have been replaced.
+    // Save the gossip snapshot again (see overlay_snapshot.cpp), because Maintain may have replaced
+    // the helper that holds it in memory.
     SaveSnapshotSoon();
     if (published_.NeedsRepair(*switch_)) ApplyPublished();
     const std::string problem = switch_->firewall_problem();

@@ -1,5 +1,6 @@
-// Keeps the gossip keys and the records of other nodes across a restart of swarmd. Without a
-// manager, this node would get no keys, and a node whose swarmd is stopped cannot resend records.
+// Keeps the gossip keys and the records of other nodes across a restart of swarmd, as a snapshot in
+// the memory of the helper swarm-switch. The snapshot is needed because only a manager provides the
+// keys, and a node whose swarmd is stopped cannot resend records.
 #include <fcntl.h>
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// The tasks of this node: their connections, and the records that announce them to other nodes.
+// The tasks of this node: their connections, and the gossip records that announce them to other
+// nodes.
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -85,8 +86,8 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
     return done(Status(Code::kNotFound,
                        "task " + id + " has no network namespace at " + request.network_namespace));
   }
-  // Keep the version that the task had at its first Connect. It is part of the peer record, and
-  // Docker Engines mishandle a record that changes.
+  // Keep the store version that the task had at its first Connect. It is part of the gossip record
+  // with the task's location, and Docker Engines mishandle a record that changes.
   if (!tasks_.contains(id)) {
     const std::uint64_t version = request.task.meta().version().index();
     if (Status taken = TakeAddresses(*plan, version); !taken.ok()) return done(std::move(taken));
@@ -263,7 +264,8 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   const bool starting = task.gateway_address.empty() && !task.saved.announced();
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
   addresses_to_flush_.erase(task.gateway_address);
-  // Update the trust rules, because this address may have belonged to a trusted task.
+  // Update the rules for tasks that the domain proxy trusts, because this address may have belonged
+  // to such a task.
   SWARM_RETURN_IF_ERROR(ApplyTrust());
   if (plan.ingress) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
@@ -438,7 +440,8 @@ void Overlay::Announce(const std::string& task_id) {
   if (catch_up_timer_) EndCatchingUp();
   SetReady(found->second, true);
   if (!follows_compose_) return;
-  // The service's name resolves to the task itself until the virtual IP has a task.
+  // While the task was starting, its service's name resolved to the task itself. End that only once
+  // the rules of the virtual IP include the task.
   AfterChanges([this, task_id] {
     const auto task = tasks_.find(task_id);
     if (task != tasks_.end() && !task->second.gateway_address.empty()) SetAsker(task->second);

@@ -37,7 +37,8 @@ void Overlay::FollowEncryption(bool all) {
   }
   parts_.log.Info(all ? "All overlay traffic is encrypted now"
                       : "Only networks with the option `encrypted` are encrypted now");
-  // Measure again, as the overhead has changed. Also save the snapshot, which a new helper lacks.
+  // Measure the path MTU again, as the tunnels' overhead has changed. Also save the gossip snapshot
+  // (see overlay_snapshot.cpp), because the helper that holds it may have been replaced.
   path_monitor_.reset();
   if (const auto ingress = networks_.find(ingress_); ingress != networks_.end())
     ScheduleRulesUpdate(ingress->second);

@@ -1,4 +1,4 @@
-// The names that resolve, for a task, to the task itself. Pure functions.
+// The DNS names that resolve, for a task, to the task itself. Pure functions.
 #pragma once
 
 #include <string_view>

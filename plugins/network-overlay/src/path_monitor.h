@@ -1,5 +1,6 @@
-// Keeps probing the paths between this node and the other nodes. It gives the switch the path MTU,
-// and sets the labels that `swarmctl network check` reads.
+// Keeps probing the paths between this node and the other nodes. It passes the path MTU to the
+// switch (the network namespace that carries the tasks' traffic, see switch.h), and sets the node
+// labels that `swarmctl network check` reads.
 //
 // A node registers anew whenever a label changes. So the labels hold only lasting facts: no counts
 // of nodes, no lists of good ports, and no probes that are still under way.

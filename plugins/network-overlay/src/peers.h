@@ -1,8 +1,8 @@
 // Which addresses of one network live on which nodes.
 //
-// Several records can name one address. The records of a dead node stay for a while, and managers
-// may have given its addresses to other tasks by then. If the node returns, it claims them until a
-// manager tells it to stop its tasks.
+// Several gossip records can name one address. The records of a dead node stay for a while, and
+// managers may have given its addresses to other tasks by then. If the node returns, it claims
+// those addresses until a manager tells it to stop its tasks.
 #pragma once
 
 #include <cstdint>
@@ -27,8 +27,8 @@ class Peers {
   bool empty() const;
 
   // Returns where the packets for an address go. Of several claims, a live member's is preferred,
-  // then that with the higher task version, then the most recent. Returns nothing if the packets go
-  // to no other node.
+  // then the claim of the newer task (see RemotePeer::version), then the most recent. Returns
+  // nothing if the packets go to no other node.
   std::optional<RemotePeer> Owner(const std::string& address, const Members& members) const;
   // Returns the owner of every address.
   std::vector<RemotePeer> Owners(const Members& members) const;

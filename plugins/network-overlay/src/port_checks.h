@@ -1,4 +1,5 @@
-// Probes the paths that connections take through the machines' firewalls.
+// Probes the paths that connections take through the machines' firewalls. A probe is a single TCP
+// SYN. The switch is the network namespace that carries the tasks' traffic (see switch.h).
 //
 //   forwarding       from the switch through this host to the gossip port of another node
 //   published ports  from this host to another node's address, as a client does

@@ -26,7 +26,7 @@ namespace swarm::network_overlay {
 // Threading: one caller at a time, in the host's network namespace.
 class PortKeeper {
  public:
-  // `uplink` is the name of the uplink's host end; see Switch::name.
+  // `uplink` names the host's interface that leads to the tasks; see Switch::name.
   PortKeeper(Runtime& runtime, std::string uplink, Logger log = {});
   PortKeeper(const PortKeeper&) = delete;
   PortKeeper& operator=(const PortKeeper&) = delete;

@@ -24,8 +24,8 @@ class PublishedPorts {
  public:
   PublishedPorts(Runtime& runtime, Logger log) : runtime_(runtime), log_(std::move(log)) {}
 
-  // Takes a port of this host for a task, or any free port if `port` is 0. `uplink` is the uplink's
-  // name. The port is released by the first Set that lacks it.
+  // Takes a port of this host for a task, or any free port if `port` is 0. `uplink` names the
+  // host's interface that leads to the tasks. The port is released by the first Set that lacks it.
   Result<std::uint16_t> Take(const std::string& uplink, Protocol protocol, std::uint16_t port,
                              const std::string& address);
   // After an error, the next call rewrites all rules. Rules for IPv6 are added once a service or

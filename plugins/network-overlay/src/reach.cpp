@@ -27,7 +27,7 @@ constexpr int kLostEchoesForFault = 5;
 // The threshold for failures reported through RecordPortResult. Nodes are tried in turn, so
 // reaching it takes longer in a large cluster.
 constexpr int kReportedFailuresForFault = 5;
-// The list is limited, because labels are replicated to all managers.
+// The list of faults is limited, because labels are replicated to all managers.
 constexpr std::size_t kMostEntries = 40;
 constexpr int kSmallEcho = 64;
 
@@ -77,7 +77,8 @@ void Reach::SetPeers(const std::vector<ReachPeer>& peers) {
       own->ports.clear();
     }
     if (peer.doubtful) own->ports.clear();
-    // Probe a suspected node at once: the leader is about to ask whether its machine still runs.
+    // Probe a node that gossip suspects at once: the leader is about to ask whether its machine
+    // still runs.
     if (peer.doubtful && !before.doubtful) own->due = clock_.SteadyNow();
     if (before.ingress_address == peer.ingress_address) continue;
     ReadRoute(*own);

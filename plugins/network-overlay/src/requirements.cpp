@@ -25,7 +25,8 @@ Status CheckKernelOptions() {
   return {Code::kUnimplemented, KernelLacks(missing, "the networks of tasks do not work")};
 }
 
-// Creates a trial switch, with a second namespace as its host. The kernel removes both afterwards.
+// Creates a trial switch (the network namespace that carries the tasks' traffic, see switch.h),
+// with a second namespace as its host. The kernel removes both afterwards.
 Status TrySwitch() {
   SWARM_ASSIGN_OR_RETURN(links::NetworkNamespace host, links::NetworkNamespace::Make());
   SWARM_ASSIGN_OR_RETURN(links::NetworkNamespace inside, links::NetworkNamespace::Make());

@@ -1,4 +1,5 @@
-// Tests what networks need of this machine, without changing it. Errors say what is missing.
+// Tests what the tasks' networks need of this machine, without changing it. Errors say what is
+// missing.
 // Threading: [blocking].
 #pragma once
 

@@ -72,8 +72,9 @@ class Elements {
   std::map<std::pair<std::string, std::string>, std::string> values_;  // by set and key
 };
 
-// The tasks of a service occupy the slots from 0 on. The chain "choose" gives a new connection the
-// number of a slot as its mark, and the table's chain "translate" sends it to that slot's task.
+// Returns the chains that balance connections. A service's tasks are numbered from 0, and each
+// number is a *slot*, unrelated to the slot of a replica. The chain "choose" gives a new connection
+// the number of a slot as its mark, and the table's chain "translate" sends it to that slot's task.
 //
 // Numbers are drawn below the next power of two, so that the chains are the same for any number of
 // tasks, and a task that comes or goes changes only elements. A connection that draws an empty slot

@@ -44,7 +44,7 @@ class SavedTasks {
   Result<std::string> NameFor(const std::string& address, const std::string& fresh);
 
   // Like NameFor, for the ID of this node's records on the ingress network. The ID has to outlive a
-  // restart, because other nodes consider the address gone when an old record of it is deleted.
+  // restart: deleting a record with an old ID would make other nodes consider the address gone.
   Result<std::string> IngressRecordFor(const std::string& address, const std::string& fresh);
   void ForgetIngressRecord();
 

@@ -13,8 +13,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// Returns the endpoints with the best standing first, and each address once: a task has two records
-// for a while after its record was replaced.
+// Returns the endpoints that are most likely to answer first (see Standing), and each address once:
+// a task has two records for a while after its record was replaced.
 std::vector<const Endpoint*> ByStanding(const Endpoints& endpoints) {
   std::vector<const Endpoint*> out;
   out.reserve(endpoints.size());
@@ -25,7 +25,7 @@ std::vector<const Endpoint*> ByStanding(const Endpoints& endpoints) {
   return out;
 }
 
-// Moves each of `tasks` to the slot that it has in `known`, if that slot is still there.
+// Moves each of `tasks` to the index (its slot) that it has in `known`, if `tasks` is long enough.
 template <class Task, class Address>
 void KeepSlots(const std::vector<Task>& known, std::span<Task> tasks, Address address) {
   std::unordered_map<std::string_view, std::size_t> slots;

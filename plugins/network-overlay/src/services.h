@@ -1,4 +1,5 @@
-// Derives from the endpoints which tasks serve virtual IPs and published ports. Pure functions.
+// Derives from the endpoints (tasks on a network, see endpoint.h) which tasks serve virtual IPs and
+// published ports. Pure functions.
 #pragma once
 
 #include <map>
@@ -25,9 +26,9 @@ std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
                                               const std::map<std::string, VirtualIp>& known,
                                               std::vector<const Endpoint*> local = {});
 
-// Returns the IDs of lost endpoints whose address now belongs to a live endpoint. That happens when
-// a node's address changes. Such an endpoint must be removed, or it would be used after its task
-// has exited.
+// Returns the IDs of endpoints on dead nodes whose address now belongs to a live endpoint. That
+// happens when a node's address changes. Such an endpoint must be removed, or it would be used
+// after its task has exited.
 std::vector<std::string> Superseded(const Endpoints& endpoints);
 
 // Maps the ingress addresses of this node's tasks to their addresses at the gateway.
@@ -38,8 +39,8 @@ std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
                                           const GatewayAddresses& gateway_addresses,
                                           const std::vector<PublishedService>& known = {});
 
-// These two convert for IPv6 clients, using the twins of all addresses. Only tasks with IPv6 serve
-// such clients, so services without such tasks are left out.
+// These two convert for IPv6 clients, using the IPv6 twin of each address (see addresses.h). Only
+// tasks with IPv6 serve such clients, so services without such tasks are left out.
 Uplink ForIpv6(Uplink uplink);
 std::vector<PublishedService> ForIpv6(std::vector<PublishedService> services);
 

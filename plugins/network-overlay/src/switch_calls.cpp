@@ -11,8 +11,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// Returns the MACs in the nftables map `held`, which HoldAddress writes. Call it in the switch's
-// namespace.
+// Returns the MACs in the nftables map `held`, which has an entry for each ingress address of a
+// local task (see HoldAddress). Call it in the switch's namespace.
 std::set<std::string> HeldMacs() {
   constexpr std::size_t kMacLength = 17;
   constexpr std::string_view kAfterKey = " : 02:";

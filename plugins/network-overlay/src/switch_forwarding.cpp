@@ -1,4 +1,4 @@
-// Turns forwarding on for the packets of tasks.
+// Turns the host's IP forwarding on, for the packets of tasks only.
 #include <cerrno>
 #include <cstring>
 
@@ -67,7 +67,8 @@ Status TurnOnForwarding(const SwitchKernel& kernel, const std::string& name, boo
                         std::string& guard, const Logger& log) {
   return kernel.host.Inside([&] {
     std::string families = ReadForwarding(false) == IpForwarding::kForAll ? "" : "ipv4";
-    // Another switch may have turned forwarding on. The last switch turns it off.
+    // Restrict IPv6 also if another swarmd on this host has turned its forwarding on, because it
+    // stays on until the last swarmd has removed its networks.
     const IpForwarding of_ipv6 = ReadForwarding(true);
     if (of_ipv6 == IpForwarding::kForTasks || (ipv6 && of_ipv6 == IpForwarding::kOff)) {
       families += families.empty() ? "ipv6" : ", ipv6";

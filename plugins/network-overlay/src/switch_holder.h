@@ -1,5 +1,6 @@
-// Makes this process the owner of a switch, and manages the helper program that holds the switch's
-// namespace while there is no owner.
+// Makes this process the owner of a switch (the network namespace that carries the tasks' traffic,
+// see switch.h), and manages the helper program that holds the switch's namespace while there is no
+// owner.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The two namespaces that a switch works in.
+// The two network namespaces that a Switch (see switch.h) works in: the host's, and its own.
 #pragma once
 
 #include <chrono>

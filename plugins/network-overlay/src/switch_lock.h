@@ -1,6 +1,7 @@
-// How swarmd and the helper programs of its switch find each other: by locks on the file "lock" in
-// the state folder, which are released when their processes exit. The file holds the switch's name.
-// This header uses plain POSIX only, so that the helpers can include it.
+// How swarmd and its helper programs swarm-switch and swarm-names find each other: by locks on the
+// file "lock" in the state folder, which are released when their processes exit. The file holds the
+// name of the switch (the network namespace that carries the tasks' traffic, see switch.h). This
+// header uses plain POSIX only, so that the helpers can include it.
 #pragma once
 
 #include <fcntl.h>

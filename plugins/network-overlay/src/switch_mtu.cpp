@@ -1,4 +1,5 @@
-// Keeps the packets of tasks and of the switch small enough for the path between the nodes.
+// Keeps the packets of tasks and of the switch (the network namespace that carries the tasks'
+// traffic, see switch.h) small enough for the path between the nodes.
 //
 // The kernel tells a sender that a packet is too large for a tunnel, but the packet is lost, and
 // the message does not always get through the translations of a published port. So the MTU is set

@@ -1,5 +1,6 @@
-// Names of the interfaces in a switch. The kernel allows 15 characters, so longer ids are hashed;
-// the whole id is the interface's alias, which `ip link` shows.
+// Names of the interfaces in the switch (the network namespace that carries the tasks' traffic, see
+// switch.h). The kernel allows 15 characters, so longer ids are hashed; the whole id is the
+// interface's alias, which `ip link` shows.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,7 @@
 
 namespace swarm::network_overlay {
 
-inline constexpr const char* kGateway = "gateway";  // the bridge to which every task is connected
+inline constexpr const char* kGateway = "gateway";  // the bridge for tasks' outbound traffic
 inline constexpr const char* kUplink = "uplink";    // the switch's end
 inline constexpr const char* kBridge = "n-";        // of an overlay network
 inline constexpr const char* kTunnel = "vx";

@@ -140,7 +140,8 @@ Status SwitchNetwork::SetAddresses(links::Links& links) const {
   return Status::Ok();
 }
 
-// The IPv6 twins of a network's addresses share one subnet, so they need no gateway.
+// Gives the bridge only the IPv6 twin (see addresses.h) of this node's address. A network's twins
+// share one subnet, so they need no gateway address.
 Status SwitchNetwork::SetIpv6Address(SwitchKernel& kernel) const {
   const auto own = ParsePrefix(network_.node_address);
   if (!own || !network_.ipv6_subnet) return Status::Ok();

@@ -12,7 +12,7 @@ Result<std::vector<links::Prefix>> FitBesideOtherNetworks(SwitchKernel& kernel,
                                                           std::vector<VethPair>& cables) {
   SWARM_ASSIGN_OR_RETURN(const links::Links inside, links::Links::Of(task));
   const auto name = [](std::size_t number) { return "eth" + std::to_string(number); };
-  // The port exists if an earlier run has connected the task.
+  // The switch's end of the first veth pair exists if an earlier run has connected the task.
   const auto first_port = kernel.links.Find(cables.front().port);
   std::set<int> others;
   for (auto link = inside.Find(name(0)); link.ok(); link = inside.Find(name(others.size()))) {

@@ -58,7 +58,7 @@ Result<std::uint32_t> KernelSwitch::AddressFor(const TaskPlug& plug) {
   return FreeAddress();
 }
 
-// Lets the task at the end of the cable use the bridge of its network as its gateway.
+// Lets the task at the end of the veth pair `cable` use the bridge of its network as its gateway.
 Status KernelSwitch::MakeGateway(const std::string& network, const VethPair& cable) {
   // No task on this network may spoof the address of another network's task.
   SWARM_RETURN_IF_ERROR(kernel_->inside.Inside([&] {
@@ -221,8 +221,8 @@ void KernelSwitch::CleanUpTasks(const std::vector<PluggedTask>& tasks) {
   std::string script;
   bool other_networks = false;
   for (const PluggedTask& task : tasks) {
-    // A task of an earlier run has no `space`, and its networks are unknown. Assume that it has
-    // other networks.
+    // A task of an earlier run has no `space`, and its networks are unknown. Assume that it also
+    // has networks of a container engine.
     other_networks |= !task.space || !task.other_routes.empty();
     for (std::string& port : task.Ports()) ports.push_back(std::move(port));
     // Clean up the gateway bridge only. On a network's bridge, the entries stay valid for later
@@ -231,8 +231,9 @@ void KernelSwitch::CleanUpTasks(const std::vector<PluggedTask>& tasks) {
       WarnIfFailed(kernel_->links.RemoveNeighbour(gateway->index, task.address), kFailure, task.id);
     }
     if (!task.outside) script += InsideScript(task.address, false);
-    // Flush first. While a namespace has connections, the kernel scans those of all namespaces for
-    // each interface, address and timeout policy that is removed with the namespace.
+    // Flush the task's tracked connections first. While a namespace has connections, the kernel
+    // scans those of all namespaces for each interface, address and timeout policy that is removed
+    // with the namespace.
     if (task.nftables) WarnIfFailed(task.nftables->FlushConnections(), kFailure, task.id);
     if (task.standalone && task.space) {
       const std::string rules =

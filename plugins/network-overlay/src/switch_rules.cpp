@@ -1,4 +1,6 @@
-// What the switch does for published ports: it chooses a task.
+// The nftables rules that choose a task for each connection to a published port. They run in the
+// switch, the network namespace that carries the tasks' traffic (switch.h). The uplink is the veth
+// pair between the switch and the host.
 #include "balancing.h"
 #include "rules_text.h"
 
@@ -7,8 +9,8 @@ namespace {
 
 // A connection's mark says where replies go. It is either the ingress address of the node that
 // passed the connection on, or kByUplink. With kByUplink, replies leave through the uplink, and the
-// task sees this node as the client. The value is large, because small marks are slot numbers while
-// a task is chosen.
+// task sees this node as the client. The value is large, because small marks number a service's
+// tasks while one of them is chosen.
 constexpr std::uint32_t kByUplink = 0xffffffff;
 // Marks the first packet of a client that another node has passed on, if the client's address is
 // also in a network of this node. The other node cannot know that, so this node masquerades the
@@ -101,8 +103,10 @@ constexpr std::string_view kSwitchTable = R"(
   }
 )";
 
-// Applications list the proxies that they trust, so local and remote tasks see this node's proxy at
-// the same address. host_rules.cpp explains 240.76.0.0/16.
+// The rules for connections from this node's domain proxy. All tasks, local or remote, see the
+// proxy at this node's ingress address, because applications list the proxies that they trust. For
+// sticky sessions, the source address 240.76.x.y selects the task whose ingress address ends in x.y
+// (see host_rules.cpp).
 constexpr std::string_view kDomainPorts = R"(
   set internal {
     type inet_service
@@ -220,7 +224,7 @@ std::vector<ReturnRoute> ReturnRoutes(const Uplink& uplink) {
 std::vector<KernelSetting> SwitchSettings() {
   return {
       {"net/ipv4/ip_forward", "1"},
-      // Refusals go where the refused packet's mark says.
+      // Resets and ICMP errors inherit the refused packet's mark, and so take its return route.
       {"net/ipv4/fwmark_reflect", "1"},
       // Clients that came through another node have addresses from anywhere.
       {"net/ipv4/conf/all/accept_local", "1"},

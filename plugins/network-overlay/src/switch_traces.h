@@ -1,5 +1,6 @@
-// What a switch leaves on the host besides its uplink: nftables tables that begin with its name,
-// firewall rules, IPsec states, and forwarding. Does not use the core, so the helper can use it.
+// What the switch (the network namespace that carries the tasks' traffic, see switch.h) leaves on
+// the host besides its veth pair: nftables tables that begin with its name, firewall rules, IPsec
+// states, and forwarding. Does not use the core, so the helper can use it.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// What connects a switch with its host: the gateway of the tasks, the uplink, and the rules that
-// both need.
+// What connects the switch (the network namespace that carries the tasks' traffic, see switch.h)
+// with its host: the tasks' gateway bridge, the uplink (a veth pair), and the rules that both need.
 #pragma once
 
 #include <string>
@@ -27,7 +27,7 @@ Status MakeUplinkRules(SwitchKernel& kernel, const std::string& name, const Upli
 Status RepairUplink(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
                     bool ipv6);
 
-// Gives the gateway and the uplink the twins of their addresses.
+// Gives the gateway and the uplink the IPv6 twins of their addresses (see addresses.h).
 Status ConnectIpv6(SwitchKernel& kernel, const std::string& name, const UplinkEnds& ends,
                    const links::Prefix& gateway);
 

@@ -1,8 +1,8 @@
 // Probes the path from this node to each task that serves a domain or a published TCP port.
 //
 // A probe is only the first packet of a connection, so the task's program never sees it. A task
-// that has refused all probes so far has no fault, because many services publish ports that they do
-// not use.
+// that has refused all probes so far does not count as failing, because many services publish ports
+// that they do not use.
 #pragma once
 
 #include <cstdint>

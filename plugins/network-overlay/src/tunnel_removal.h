@@ -1,4 +1,5 @@
-// Removes the tunnels of a switch. Both swarmd and swarm-switch use this.
+// Removes the VXLAN tunnels of the switch (the network namespace that carries the tasks' traffic,
+// see switch.h). Both swarmd and swarm-switch use this.
 #pragma once
 
 #include "links/links.h"

@@ -1,6 +1,7 @@
-// Notices that writes to the log hang or are slow, and says so in the node's log and conditions.
+// Notices that writes to the Raft log hang or are slow, and says so in the node's log and
+// conditions.
 //
-// Threading: [loop], the driver's, unless a tag says otherwise.
+// Threading: [loop], the one that runs Raft, unless a tag says otherwise.
 #pragma once
 
 #include <memory>

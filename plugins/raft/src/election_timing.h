@@ -2,7 +2,7 @@
 // profile.h), unless the leader is a foreign manager, such as a Docker Engine, whose heartbeats are
 // too rare for the fast profile.
 //
-// Threading: [loop], the driver's, unless a tag says otherwise.
+// Threading: [loop], the one that runs Raft, unless a tag says otherwise.
 #pragma once
 
 #include <memory>
@@ -18,11 +18,11 @@ namespace swarm::raft {
 
 class ElectionTiming {
  public:
-  // `loop` is the driver's loop.
+  // `loop` is the loop that runs Raft.
   ElectionTiming(const MemberOptions& options, Logger log, std::shared_ptr<Loop> loop);
 
   Duration tick() const { return ticks_.length(); }
-  // Returns the timing for the core at the moment.
+  // Returns the timing that the Raft state machine (the core) must use now.
   Timing InForce() const;
   // Applies every later change to `core`. Both objects outlive the loop.
   void Control(Raft& core, Transport& transport);

@@ -3,7 +3,7 @@
 // A follower keeps a call to the leader open. When the call ends, it connects again. If that works,
 // only a connection was lost. If the connection is refused, the leader is suspected.
 //
-// Threading: [loop], the driver's.
+// Threading: [loop], the one that runs Raft.
 #pragma once
 
 #include <cstdint>

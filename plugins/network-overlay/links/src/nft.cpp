@@ -33,7 +33,7 @@ bool UnshareDescriptors() {
   return true;
 }
 
-// The thread must exit after this call.
+// The thread must exit after this call, because it no longer shares the descriptors of the process.
 NftResult RunOnThisThread(const std::string& script) {
   const bool unshared = UnshareDescriptors();
   {

@@ -1,5 +1,6 @@
 // Reads nftables over netlink. Unlike `nft list`, this fetches no elements of sets, and does not
-// depend on how rules of iptables are printed. It does not use the core, so small programs can.
+// depend on how rules of iptables are printed. It does not depend on the core, so small programs
+// can use it.
 #pragma once
 
 #include <cstdint>
