@@ -21,7 +21,7 @@ using testing::IsEmpty;
 
 constexpr char kPrivateDirectory[] = "https://acme.test/dir";
 
-// A node that follows the feed.
+// A node that receives the sites (hosts with their routes and certificates) from the leader.
 class FakeProxy final : public ServerStream {
  public:
   FakeProxy(const std::string& id, const std::string& unit)

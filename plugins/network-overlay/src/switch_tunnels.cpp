@@ -8,7 +8,8 @@
 
 namespace swarm::network_overlay {
 
-// The kernel may have tunnels and peers from an earlier run, which must keep working.
+// Admits the tunnels and peers that an earlier run has left in the kernel, so that they keep
+// working.
 Status KernelSwitch::AdoptTunnels() {
   SWARM_ASSIGN_OR_RETURN(const std::vector<links::Link> all, kernel_->links.List());
   for (const links::Link& link : all) {
@@ -20,7 +21,7 @@ Status KernelSwitch::AdoptTunnels() {
   return guard_.tunnel_ids.empty() ? RemoveOldEncryption() : Status::Ok();
 }
 
-// The policies of an earlier run would block tunnels that are no longer encrypted.
+// The IPsec policies of an earlier run would block tunnels that are no longer encrypted.
 Status KernelSwitch::RemoveOldEncryption() {
   return kernel_->host.Inside([this] {
     if (const auto security = links::Security::Open(SecurityGroup(name()))) security->RemoveAll();
@@ -40,7 +41,7 @@ Status KernelSwitch::GuardTunnels() {
   }));
   std::string rules = guard_.Rules();
   if (rules == guard_rules_) return Status::Ok();
-  // After a failure, the next call must try again.
+  // Forget the known rules first, so that after a failure the next call tries again.
   guard_rules_.clear();
   SWARM_RETURN_IF_ERROR(RulesOnHost(rules));
   guard_rules_ = std::move(rules);

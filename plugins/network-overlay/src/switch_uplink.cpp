@@ -110,8 +110,8 @@ std::string HostRulesFor(const std::string& name, const UplinkEnds& ends) {
 // elements. A task in the set `inside` reaches nothing beyond the gateway. The set `routed` has the
 // bridges of networks with several subnets, between which the switch forwards.
 //
-// `prerouting`: the switch must not count as a hop. EC2's metadata service answers with a hop limit
-// that just reaches a container behind the host.
+// `prerouting` raises a TTL of 1, so that the switch does not count as a hop. EC2's metadata
+// service answers with a hop limit that just reaches a container behind the host.
 //
 // `to_machine`: as under Docker, the gateway address of a task's network leads to the machine.
 //
@@ -262,7 +262,8 @@ Status RepairUplink(SwitchKernel& kernel, const std::string& name, const UplinkE
   SWARM_RETURN_IF_ERROR(host.AddAddress(outer.index, {ends.host}));
   const Status routed = host.AddRoute({{ends.inside}, 0, outer.index});
   if (routed.code() != Code::kAlreadyExists) SWARM_RETURN_IF_ERROR(routed);
-  // Answers to this address never leave the machine, so no other machine can connect from it.
+  // Route the source address of trusted tasks into the switch. Replies to that address then never
+  // leave the machine, so no other machine can connect from it.
   const auto trusted = ParsePrefix(std::string(attachment::kTrustedTaskAddress) + "/32");
   const Status trusted_routed =
       trusted ? host.AddRoute({*trusted, ends.inside, outer.index}) : Status::Ok();

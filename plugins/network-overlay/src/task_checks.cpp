@@ -49,8 +49,9 @@ void TaskChecks::EvaluateProbe(const TaskTarget& target, Check& check, SteadyTim
   const bool refused = check.probe && check.probe->Refused();
   if (check.probe && !accepted && !refused && now - *check.sent < kTaskProbeTimeout) return;
   check.has_accepted = check.has_accepted || accepted;
-  // A refusal shows that the path works, so only the task's own node reports it. A probe that could
-  // not be sent says nothing against the task.
+  // A refusal shows that the path works. So it counts as a failure only on the task's own node, and
+  // only if the task has accepted a probe before. A probe that could not be sent says nothing
+  // against the task.
   const bool has_closed = target.node.empty() && check.has_accepted;
   const bool works = accepted || !check.probe || (refused && !has_closed);
   check.verdict.Add(works, kFailedProbesForFault);

@@ -220,8 +220,8 @@ std::string ResolvConf(const pb::ContainerSpec::DNSConfig& dns, bool on_overlay)
   return options.empty() ? out : out + "options " + options + "\n";
 }
 
-// Fails if the task has any network but the predefined `bridge`, whose job the switch's gateway
-// does.
+// Fails if the task has any network but the predefined `bridge`, which this plugin replaces by its
+// own gateway bridge (see switch.h).
 Status CheckOnlyBridge(const pb::Task& task) {
   for (const pb::NetworkAttachment& attachment : task.networks()) {
     const pb::NetworkSpec& spec = attachment.network().spec();
@@ -248,9 +248,9 @@ std::vector<std::string> TaskPlan::SearchOrder() const {
   return out;
 }
 
-// The switch has no IPv6 address on a network, and its uplink takes no jumbo frames, so such
-// networks cannot carry outbound traffic. Tasks on one network can disturb each other's traffic, so
-// a network of the task's own stack is preferred.
+// Networks with IPv6 or jumbo frames cannot carry outbound traffic: the switch (see switch.h) has
+// no IPv6 address on a network, and its uplink to the host takes no jumbo frames. Tasks on one
+// network can disturb each other's traffic, so a network of the task's own stack is preferred.
 std::optional<std::size_t> TaskPlan::EgressNetwork() const {
   if (stack.empty() || ipv6 || other_networks) return std::nullopt;
   for (const bool own : {true, false}) {

@@ -40,8 +40,9 @@ constexpr std::string_view kStarting = R"(
 )";
 
 // A packet that still has a virtual IP as its destination found no task. Programs that have their
-// own network within the task come through `for_others` and `refuse_others`. Packets from the
-// virtual IP's own network were balanced by an engine, with the network's option `dsr`.
+// own network within the task come through `for_others` and `refuse_others`. `for_others` delivers
+// a packet locally if it comes from the virtual IP's own network, because a Docker Engine has then
+// already chosen this task (the network's option `dsr`).
 //
 // `from_callers` replaces a caller's address by its virtual IP. It does so in the called task,
 // because the old and the new task of an update could not both send from the virtual IP.

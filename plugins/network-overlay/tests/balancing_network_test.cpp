@@ -120,11 +120,11 @@ TEST_F(BalancingNetworkTest, UdpSendersReachAPortThatIsPublishedLater) {
 TEST_F(BalancingNetworkTest, WithoutTasksConnectionsAreRefusedAtOnce) {
   EXPECT_EQ(Ask("client", kHost1), kRefused) << "not published";
   nodes_->Publish({.published = kPort}, {});
-  EXPECT_EQ(Ask("client", kHost1), kRefused) << "published";
-  // The other node has not heard yet that the last task is gone.
+  EXPECT_EQ(Ask("client", kHost1), kRefused) << "published without tasks";
+  // Node 2 has lost its last task, but node 1 has not heard of that yet.
   nodes_->Publish({.published = kPort}, {"c"});
   nodes_->Apply("switch2", SwitchRules(UplinkOf(2), {}));
-  EXPECT_EQ(Ask("client", kHost1), kRefused) << "by the other node";
+  EXPECT_EQ(Ask("client", kHost1), kRefused) << "the other node refuses the connection";
   nodes_->Apply("host2", HostRules(UplinkOf(2), {}));
   nodes_->Forget(2);
 }
@@ -190,7 +190,8 @@ TEST_F(BalancingNetworkTest, APortIsPublishedAtOneAddressOnly) {
   EXPECT_EQ(Ask("client", kHost1), kRefused);
   EXPECT_EQ(Ask("host1", "127.0.0.1"), kRefused);
   EXPECT_EQ(Ask("host1", "192.0.2.11").error, 0);
-  // The port also stays unreachable if a client sends packets for the switch to the host.
+  // The port also stays unreachable if a client sends the host packets for the address of its
+  // switch (see nodes.h).
   EXPECT_NE(AskFrom(nodes_->Space("client"), "169.254.1.2", kPort).error, 0);
 }
 
@@ -215,7 +216,7 @@ TEST_F(BalancingNetworkTest, TasksReachPublishedPortsAndTheOutside) {
   for (const char* task : {"a", "c", "engine"}) {
     nodes_->Publish({.published = kPort}, {task});
     EXPECT_EQ(Ask("a", kHost1).server, task) << "at its own host";
-    EXPECT_EQ(Ask("a", kHost2).server, task) << "at another";
+    EXPECT_EQ(Ask("a", kHost2).server, task) << "at another host";
   }
   // The task reaches neither other tasks' gateway addresses, nor networks that it is not on.
   EXPECT_NE(AskFrom(nodes_->Space("a"), "10.0.0.14", kPort).error, 0);
@@ -295,7 +296,7 @@ TEST_F(BalancingNetworkTest, AStartingTaskDropsConnectionsInsteadOfRefusingThem)
                          "add element ip swarm starting { tcp timeout 1h }\n");
   EXPECT_EQ(ask("a", "10.0.1.13", kLate).error, ETIMEDOUT);
   EXPECT_EQ(ask("a", "10.0.1.13", Nodes::kTarget).server, "c");
-  EXPECT_EQ(ask("c", "127.0.0.1", kLate), kRefused) << "its own health check";
+  EXPECT_EQ(ask("c", "127.0.0.1", kLate), kRefused) << "the task's own health check is refused";
   nodes_->Apply("c", "flush set ip swarm starting\n");
   EXPECT_EQ(ask("a", "10.0.1.13", kLate), kRefused);
 }

@@ -1,4 +1,4 @@
-// Tests swarmd's side in virtual time, with the real helper programs, in a separate network
+// Tests NamePublisher in virtual time, with the real helper programs, in a separate network
 // namespace.
 #include "name_publisher.h"
 
@@ -53,7 +53,7 @@ class NamePublisherTest : public testing::Test {
     loop_->Stop();
   }
 
-  // Restarts swarmd's side, up to the point where it has found its task again.
+  // Replaces the NamePublisher, as a restart of swarmd does, and registers the task again.
   void Restart(const std::string& program) {
     names_.reset();
     names_ = std::make_unique<NamePublisher>(

@@ -1,5 +1,6 @@
-// Two swarmd nodes, a Docker Engine and a client, as network namespaces that are connected as the
-// switch connects them, with bridges in place of tunnels.
+// Two swarmd nodes, a Docker Engine and a client, as network namespaces that are connected as in
+// production, with bridges in place of tunnels. A node's switch is the namespace that carries its
+// tasks' traffic (see switch.h).
 //
 //   client 192.0.2.100 ─ hosts 192.0.2.1, 192.0.2.2 ─ switches 10.0.0.1, 10.0.0.2 ─ tasks
 //                                                            └─ engine 10.0.0.4

@@ -28,7 +28,7 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-// The kernel counts the transactions of nftables in each namespace.
+// Returns the kernel's count of nftables transactions in the namespace.
 std::uint32_t TransactionsIn(const links::NetworkNamespace& space) {
   struct {
     nlmsghdr header;

@@ -63,7 +63,7 @@ TEST_F(PortKeeperTest, OtherProgramsCannotTakeKeptPorts) {
     for (const auto& [protocol, type] :
          {std::pair(Protocol::kTcp, SOCK_STREAM), std::pair(Protocol::kUdp, SOCK_DGRAM)}) {
       EXPECT_EQ(keeper.Take(protocol, 8080).value(), 8080);
-      EXPECT_EQ(keeper.Take(protocol, 8080).value(), 8080) << "again";
+      EXPECT_EQ(keeper.Take(protocol, 8080).value(), 8080) << "taking it again succeeds";
       EXPECT_FALSE(Free(type, 8080));
       // A client must not be left waiting for an answer that never comes.
       EXPECT_EQ(Client(protocol, "127.0.0.1", 8080).Ask().error, ECONNREFUSED);

@@ -219,7 +219,7 @@ TEST_F(ReachTest, ManyNodesCostFewPacketsAndAShortText) {
   simulation_.RunFor(minutes(20));
   EXPECT_LT(reach_->Text().size(), 1000U);
   EXPECT_THAT(reach_->Text(), testing::EndsWith("; 160 more"));
-  // Without a switch nothing new is learnt.
+  // Without a means to send echoes, the faults stay as they are.
   Do([this] { reach_->Use(nullptr); });
   simulation_.RunFor(minutes(5));
   EXPECT_THAT(reach_->Text(), testing::EndsWith("; 160 more"));

@@ -20,7 +20,7 @@ Endpoint Task(const std::string& id, const std::string& address, const std::stri
   return out;
 }
 
-// The tasks that get connections at the first port, by slot.
+// The tasks that get connections at the first port, in their order.
 std::vector<std::string> ReadyAt(const std::vector<PublishedService>& ports) {
   std::vector<std::string> out;
   if (ports.empty()) return out;
@@ -71,7 +71,7 @@ TEST(ServicesTest, AVirtualIpWithoutTasksStaysUntilATaskHasItsAddress) {
   EXPECT_THAT(VirtualIpsOf({{"a", Task("a", "10.0.1.5", "")}}, known), IsEmpty());
 }
 
-// The task's node may have died, or may only be slow.
+// A task is doubtful if gossip suspects its node, which may have died or may only be slow.
 TEST(ServicesTest, ADoubtfulTaskIsUsedOnlyIfThereIsNoOther) {
   Endpoints endpoints = {{"a", Task("a", "10.0.0.7", "10.0.0.5")},
                          {"b", Task("b", "10.0.0.8", "10.0.0.5")}};
@@ -84,7 +84,7 @@ TEST(ServicesTest, ADoubtfulTaskIsUsedOnlyIfThereIsNoOther) {
   EXPECT_THAT(ReadyAt(PublishedBy(endpoints, {})), ElementsAre("10.0.0.7", "10.0.0.8"));
 }
 
-// The task may keep running while its swarmd is down.
+// A task is lost if gossip has declared its node dead. It may keep running if only swarmd is down.
 TEST(ServicesTest, ALostTaskIsUsedOnlyIfThereIsNoOther) {
   Endpoints endpoints = {{"a", Task("a", "10.0.0.7", "10.0.0.5")},
                          {"b", Task("b", "10.0.0.8", "10.0.0.5")}};

@@ -1,4 +1,5 @@
-// Tests crashes of swarmd and of the helper program.
+// Tests what happens to the switch (the network namespace that carries the tasks' traffic, see
+// switch.h) when swarmd, its owner, or the helper program swarm-switch crashes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
-// Tests what a host forwards while it has a switch, and that removing the switch restores the
-// host's settings.
+// Tests what a host forwards while it has a switch (the network namespace that carries the tasks'
+// traffic, see switch.h), and that removing the switch restores the host's settings.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

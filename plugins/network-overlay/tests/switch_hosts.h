@@ -1,4 +1,5 @@
-// Hosts, tasks and connections for tests of the switch, all in network namespaces of their own.
+// Hosts, tasks and connections for tests of Switch (see switch.h), all in network namespaces of
+// their own.
 #pragma once
 
 #include <arpa/inet.h>

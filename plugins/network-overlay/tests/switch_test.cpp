@@ -1,4 +1,5 @@
-// Two hosts, their switches and tasks, with the real kernel.
+// Tests the switch (the network namespace that carries the tasks' traffic, see switch.h) on two
+// hosts, with the real kernel.
 #include "switch.h"
 
 #include <gmock/gmock.h>

@@ -56,7 +56,8 @@ Route RouteWithoutLeader(std::vector<Member> members) {
                    : Route::Nowhere({Code::kUnknown, std::move(text), Cause::kNoLeader});
 }
 
-// With an external log, any manager that reaches it can lead, so the other managers do not matter.
+// With an external log, as in etcd, any manager that reaches it can lead, so the other managers do
+// not matter.
 Route RouteWithoutLeader(const ExternalLog& log, std::int64_t leaderless_ms) {
   const std::string text = "The swarm does not have a leader.\n";
   const Status available = log.Availability();

@@ -32,7 +32,7 @@ std::optional<pb::Cluster> ClusterInAction(std::string_view action) {
 
 }  // namespace
 
-// Every entry passes through here, so other objects are skipped without parsing.
+// Skips other objects without parsing them, because this runs for every log entry.
 std::optional<pb::Cluster> ClusterInRequest(std::string_view request) {
   wal::FieldReader reader(request);
   std::optional<pb::Cluster> found;

@@ -18,7 +18,7 @@ constexpr std::uint64_t kZeroBytes = 1 << 20;
 constexpr Duration kZeroPause = milliseconds(20);
 constexpr Duration kFullPause = milliseconds(250);
 constexpr Duration kSnapshotPause = std::chrono::seconds(1);
-// The most memory for the entries of a group's only member.
+// The most bytes of entries that a member keeps in memory while it is alone in its group.
 constexpr std::uint64_t kSoleMemberMemoryBytes = 4 << 20;
 // A snapshot is due once the entries total this size, however few they are.
 constexpr std::uint64_t kSnapshotAfterBytes = 128 << 20;
@@ -87,8 +87,8 @@ void MemberDisk::Open(ReplicatedState& state, Opened done) {
 void MemberDisk::OpenFolder(Opened done) {
   Result<consensus::OpenedMember> opened = consensus::OpenMember(runtime_, options_, log_);
   // Force a new group even if the member is alone, because the folder may be an old copy whose
-  // group has grown since. The exception is a founder that is alone, because a node with the root
-  // CA's key in a file counts as a founder at every start.
+  // group has grown since. The exception is a founder (a node that creates its cluster) that is
+  // alone, because a node with the root CA's key in a file counts as a founder at every start.
   if (opened.ok() && options_.force_new_cluster && (!options_.founder || !opened->alone()))
     opened = consensus::ForceNewGroup(runtime_, options_, *std::move(opened), log_);
   if (opened.ok()) {

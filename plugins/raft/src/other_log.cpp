@@ -69,8 +69,8 @@ Result<bool> IsSuperseded(const consensus::OpenedMember& own, const Result<LogId
   const bool same_group = there->caller_member_id() == own.self.raft_id() ||
                           own.membership.voters.contains(there->member_id());
   if (same_group || there->log_id() <= own.membership.log_id()) return false;
-  // The other group may already list this node at its own address: an earlier start may have
-  // joined, and then exited before writing anything.
+  // The other group may already list this node, at this node's current address: an earlier start
+  // may have joined, and then exited before writing anything.
   if (there->caller_member_id() == 0 || there->caller_address() == options.address) return true;
   return CannotReturn(
       "the machine at " + there->caller_address() + " has replaced node " + options.node_id,

@@ -347,7 +347,8 @@ TEST(MemberDiskTest, InstallingTheLeadersSnapshotIsAtomic) {
   EXPECT_GT(replaced, 0);
 }
 
-// The running snapshot still has the old key, so the rotation waits for the next snapshot.
+// The snapshot that is being written still has the old key, so the rotation waits for the next
+// snapshot.
 TEST(MemberDiskTest, AKeyThatChangesDuringASnapshotTakesOverWithTheNextOne) {
   TestMember member;
   member.options.snapshot_interval = 4;

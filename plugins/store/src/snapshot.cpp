@@ -17,7 +17,7 @@ constexpr Table kSnapshotTables[] = {
 
 Status NoSnapshot() { return {Code::kDataLoss, "the snapshot is not a store snapshot"}; }
 
-// A task consists of several blocks of memory, none of which is in the CPU cache. Prefetching lets
+// A task consists of several blocks of memory, which are rarely in the CPU cache. Prefetching lets
 // the CPU load many tasks in parallel: first each task, then the data that it points to. g++
 // considers this function free of side effects, and drops the call unless it is inlined.
 [[gnu::always_inline]] inline void PrefetchTasksAfter(const std::vector<const void*>& tasks,

@@ -18,7 +18,7 @@ namespace {
 class TaskQueriesTest : public testing::Test {
  protected:
   std::uint64_t Below(std::uint64_t bound) { return random_() % bound; }
-  // Includes numbers that are not valid states, but share a flag with a valid state.
+  // Includes numbers that are not valid states, but map to the same flag bit as a valid state.
   pb::TaskState AnyState() { return static_cast<pb::TaskState>(Below(40) * 32); }
 
   TaskPtr AnyTask() {

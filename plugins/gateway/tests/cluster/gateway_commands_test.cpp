@@ -1,4 +1,5 @@
-// Tests `swarmctl gateway` on real managers. No node fits the constraints, so no proxy runs.
+// Tests `swarmctl gateway` on real managers. No node meets the gateway's placement constraints, so
+// no proxy runs.
 #include <gmock/gmock.h>
 
 #include "support/pebble.h"

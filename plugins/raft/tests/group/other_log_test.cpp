@@ -1,4 +1,5 @@
-// The first of three members begins another log, by force or from a backup.
+// The first of three members begins another log of the cluster: with --force-new-cluster if the
+// parameter is true, or else from a backup.
 #include <gtest/gtest.h>
 
 #include "consensus/saved_wal.h"
