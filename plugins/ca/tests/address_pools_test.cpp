@@ -21,7 +21,7 @@ std::string FibTrie(const std::vector<std::string>& routes, const std::string& t
   return text;
 }
 
-TEST(AddressPoolsTest, TheUsualPoolStaysWithoutAnOverlap) {
+TEST(AddressPoolsTest, TheDefaultPoolIsChosenIfNoRouteOverlapsIt) {
   EXPECT_EQ(FreePool(""), "10.0.0.0/8");
   EXPECT_EQ(FreePool(FibTrie({"192.168.1.0/24", "0.0.0.0/1", "128.0.0.0/1"})), "10.0.0.0/8");
   EXPECT_EQ(FreePool(FibTrie({"10.0.0.0/8"}, "BLACKHOLE")), "10.0.0.0/8");

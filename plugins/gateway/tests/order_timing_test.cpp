@@ -28,7 +28,7 @@ struct Limit {
 
 Bundle BundleValidFor(Millis from, Millis time) { return {"pem", {}, from, from + time}; }
 
-TEST(OrderTimingTest, NoOrderOfEventsExceedsALimit) {
+TEST(OrderTimingTest, NoSequenceOfEventsExceedsARateLimit) {
   std::map<std::string, int> seen;
   for (unsigned seed = 1; seed <= 40; ++seed) {
     SCOPED_TRACE(seed);

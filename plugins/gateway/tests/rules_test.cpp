@@ -46,7 +46,7 @@ TEST(RuleLabelsTest, EachInvalidLabelGetsAHint) {
   EXPECT_TRUE(ReadRule("note", "of an earlier release", false).ok());
 }
 
-TEST(RuleLabelsTest, AValueIsRefusedOrStaysOneWordOfTheMap) {
+TEST(RuleLabelsTest, AValueIsRefusedOrAddsNoSeparatorToHaproxysMap) {
   std::mt19937 random(1);
   for (int i = 0; i < 1000; ++i) {
     for (const auto& [name, value] : {std::pair{"allow", "10.1.0.0/17, ::1"},

@@ -66,7 +66,7 @@ TEST_F(PortChecksTest, NamesClosedPortsUntilTheyAreOpened) {
   EXPECT_THAT(checks_.DeadPorts(), testing::IsEmpty());
 }
 
-TEST_F(PortChecksTest, APortWithoutAListenerIsNeitherAFaultNorTried) {
+TEST_F(PortChecksTest, APortWithoutAListenerIsNoFaultAndCountsAsUntested) {
   closed_ = {"10.0.0.3:80", "switch:80", "10.0.0.3:443", "switch:443"};
   Pass(120);
   EXPECT_THAT(checks_.DeadPorts(), testing::IsEmpty());

@@ -41,7 +41,7 @@ TEST(ServicesTest, AVirtualIpHasTheTasksThatAreReady) {
   EXPECT_THAT(VirtualIpsOf(endpoints, found)["10.0.1.5"].tasks, ElementsAre("10.0.1.8"));
 }
 
-TEST(ServicesTest, OnlyASingleReplicaCallsFromItsVirtualIp) {
+TEST(ServicesTest, OnlyASingleReplicaUsesItsVirtualIpAsSourceAddress) {
   const auto task = [](const std::string& name, const std::string& address) {
     Endpoint out = Task(name, address, "10.0.1.5");
     out.name = name;
@@ -107,7 +107,7 @@ TEST(ServicesTest, ALostRecordIsSupersededByALivingOneOfItsAddress) {
   EXPECT_THAT(Superseded(endpoints), ElementsAre("old"));
 }
 
-TEST(ServicesTest, ATaskThatComesOrGoesChangesTwoSlotsAtMost) {
+TEST(ServicesTest, ATaskThatComesOrGoesChangesTwoListPositionsAtMost) {
   std::mt19937 random(1);
   Endpoints endpoints;
   std::map<std::string, VirtualIp> virtual_ips;

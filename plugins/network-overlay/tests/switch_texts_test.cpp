@@ -28,7 +28,7 @@ TEST(SwitchTextsTest, NoEmptyTableStaysForOtherNetworks) {
   EXPECT_THAT(OtherNetworksRules({}), testing::EndsWith("delete table ip other_networks\n"));
 }
 
-TEST(SwitchTextsTest, BothEndsOfATunnelFindTheSameKeys) {
+TEST(SwitchTextsTest, EachDirectionOfATunnelHasAFixedSpi) {
   constexpr std::uint32_t kOne = 0xc0000201;  // 192.0.2.1
   constexpr std::uint32_t kTwo = 0xc0000202;
   EXPECT_EQ(SecurityIndex(kOne, kTwo, 5), 0x802a0113U);

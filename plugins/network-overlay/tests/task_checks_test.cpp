@@ -86,7 +86,7 @@ TEST_F(TaskChecksTest, AThousandTasksNeitherRaiseTheProbeRateNorDelayAFault) {
   EXPECT_THAT(checks_.FailingPorts(), ElementsAre(Pair("a", testing::Not(IsEmpty()))));
 }
 
-TEST_F(TaskChecksTest, AReplacedTaskOfALostNodeFailsTheDomainButChangesNoLabel) {
+TEST_F(TaskChecksTest, ARefusalOnALostNodeFailsTheDomainButIsNoFailingPort) {
   TaskTarget target = Target("a", 30000, true);
   target.lost = true;
   checks_.Set({target});

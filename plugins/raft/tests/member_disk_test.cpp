@@ -373,7 +373,7 @@ TEST(MemberDiskTest, AKeyThatChangesDuringASnapshotTakesOverWithTheNextOne) {
   EXPECT_EQ(member.Check(Index(6)), "");
 }
 
-TEST(MemberDiskTest, ARotationGoesOnAfterAPowerCut) {
+TEST(MemberDiskTest, AKeyRotationContinuesAfterAPowerCut) {
   int unfinished = 0;
   bool crashed = true;
   for (std::uint64_t sync = 0; crashed; ++sync) {

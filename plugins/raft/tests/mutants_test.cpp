@@ -38,7 +38,7 @@ const Mutant kMutants[] = {
 
 class MutantsTest : public ::testing::TestWithParam<Mutant> {};
 
-TEST_P(MutantsTest, WithoutTheSyncSomeCrashIsNoticed) {
+TEST_P(MutantsTest, WithoutTheSyncSomeCrashLosesData) {
   const ConsensusFactory factory{"raft", &MakeRaft};
   std::uint64_t runs = 0;
   for (std::uint64_t seed = 1; seed <= 2000; ++seed) {

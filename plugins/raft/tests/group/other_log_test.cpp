@@ -81,7 +81,7 @@ TEST_P(OtherLogTest, AMajorityKeepsItsLogUntilItIsStoppedAndToldToJoin) {
   }
 }
 
-TEST_P(OtherLogTest, OnlyEarlierDefaultsLetAForcedGroupRemoveALoneManager) {
+TEST_P(OtherLogTest, AForcedGroupRemovesALoneFormerManagerOnlyBeforeDefaults3) {
   for (const int at : {0, 1, 2}) rig_.Crash(at);
   BeginOtherLog();
   rig_.Start(1);

@@ -30,7 +30,7 @@ TEST(SickDiskTest, ALeaderWhoseDiskHangsHandsOverAndCatchesUpLater) {
   }
 }
 
-TEST(SickDiskTest, ALeaderThatTheMajorityNeedsStays) {
+TEST(SickDiskTest, ALeaderWithAHungDiskStaysIfTheMajorityNeedsIt) {
   for (const int members : {1, 2}) {
     GroupRig rig(1, members);
     ASSERT_TRUE(rig.Form());
