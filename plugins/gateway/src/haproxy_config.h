@@ -1,6 +1,6 @@
 // Generates HAProxy's configuration. Routes, rules and certificates are not part of it: they are
-// data, which is changed through the runtime API. A new process is needed only if the address
-// ranges of trusted proxies change, or the names of the response headers that services set.
+// data, which is changed through the runtime API. A new process is needed if the trusted proxies
+// change, or the names of the response headers that services set.
 // Threading: [any]; pure functions.
 #pragma once
 
