@@ -20,7 +20,7 @@ Endpoint Task(const std::string& id, const std::string& address, const std::stri
   return out;
 }
 
-// The tasks that get connections at the first port, by slot.
+// The tasks that get connections at the first port, in their order.
 std::vector<std::string> ReadyAt(const std::vector<PublishedService>& ports) {
   std::vector<std::string> out;
   if (ports.empty()) return out;
@@ -41,7 +41,7 @@ TEST(ServicesTest, AVirtualIpHasTheTasksThatAreReady) {
   EXPECT_THAT(VirtualIpsOf(endpoints, found)["10.0.1.5"].tasks, ElementsAre("10.0.1.8"));
 }
 
-TEST(ServicesTest, OnlyASingleReplicaCallsFromItsVirtualIp) {
+TEST(ServicesTest, OnlyASingleReplicaUsesItsVirtualIpAsSourceAddress) {
   const auto task = [](const std::string& name, const std::string& address) {
     Endpoint out = Task(name, address, "10.0.1.5");
     out.name = name;
@@ -71,7 +71,7 @@ TEST(ServicesTest, AVirtualIpWithoutTasksStaysUntilATaskHasItsAddress) {
   EXPECT_THAT(VirtualIpsOf({{"a", Task("a", "10.0.1.5", "")}}, known), IsEmpty());
 }
 
-// The task's node may have died, or may only be slow.
+// A task is doubtful if gossip suspects its node, which may have died or may only be slow.
 TEST(ServicesTest, ADoubtfulTaskIsUsedOnlyIfThereIsNoOther) {
   Endpoints endpoints = {{"a", Task("a", "10.0.0.7", "10.0.0.5")},
                          {"b", Task("b", "10.0.0.8", "10.0.0.5")}};
@@ -84,7 +84,7 @@ TEST(ServicesTest, ADoubtfulTaskIsUsedOnlyIfThereIsNoOther) {
   EXPECT_THAT(ReadyAt(PublishedBy(endpoints, {})), ElementsAre("10.0.0.7", "10.0.0.8"));
 }
 
-// The task may keep running while its swarmd is down.
+// A task is lost if gossip has declared its node dead. It may keep running if only swarmd is down.
 TEST(ServicesTest, ALostTaskIsUsedOnlyIfThereIsNoOther) {
   Endpoints endpoints = {{"a", Task("a", "10.0.0.7", "10.0.0.5")},
                          {"b", Task("b", "10.0.0.8", "10.0.0.5")}};
@@ -107,7 +107,7 @@ TEST(ServicesTest, ALostRecordIsSupersededByALivingOneOfItsAddress) {
   EXPECT_THAT(Superseded(endpoints), ElementsAre("old"));
 }
 
-TEST(ServicesTest, ATaskThatComesOrGoesChangesTwoSlotsAtMost) {
+TEST(ServicesTest, ATaskThatComesOrGoesChangesTwoListPositionsAtMost) {
   std::mt19937 random(1);
   Endpoints endpoints;
   std::map<std::string, VirtualIp> virtual_ips;

@@ -347,7 +347,8 @@ TEST(MemberDiskTest, InstallingTheLeadersSnapshotIsAtomic) {
   EXPECT_GT(replaced, 0);
 }
 
-// The running snapshot still has the old key, so the rotation waits for the next snapshot.
+// The snapshot that is being written still has the old key, so the rotation waits for the next
+// snapshot.
 TEST(MemberDiskTest, AKeyThatChangesDuringASnapshotTakesOverWithTheNextOne) {
   TestMember member;
   member.options.snapshot_interval = 4;
@@ -372,7 +373,7 @@ TEST(MemberDiskTest, AKeyThatChangesDuringASnapshotTakesOverWithTheNextOne) {
   EXPECT_EQ(member.Check(Index(6)), "");
 }
 
-TEST(MemberDiskTest, ARotationGoesOnAfterAPowerCut) {
+TEST(MemberDiskTest, AKeyRotationContinuesAfterAPowerCut) {
   int unfinished = 0;
   bool crashed = true;
   for (std::uint64_t sync = 0; crashed; ++sync) {

@@ -1,4 +1,5 @@
-// The first of three members begins another log, by force or from a backup.
+// The first of three members begins another log of the cluster: with --force-new-cluster if the
+// parameter is true, or else from a backup.
 #include <gtest/gtest.h>
 
 #include "consensus/saved_wal.h"
@@ -80,7 +81,7 @@ TEST_P(OtherLogTest, AMajorityKeepsItsLogUntilItIsStoppedAndToldToJoin) {
   }
 }
 
-TEST_P(OtherLogTest, OnlyEarlierDefaultsLetAForcedGroupRemoveALoneManager) {
+TEST_P(OtherLogTest, AForcedGroupRemovesALoneFormerManagerOnlyBeforeDefaults3) {
   for (const int at : {0, 1, 2}) rig_.Crash(at);
   BeginOtherLog();
   rig_.Start(1);
