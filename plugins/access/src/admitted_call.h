@@ -1,5 +1,5 @@
-// Wraps the context and the stream of a restricted call (by a grant, or by a task with a viewer's
-// socket) before its handler gets them.
+// Wraps the context and the stream of a restricted call before its handler gets them. A call is
+// restricted if it is made with a grant, or by a task whose Docker socket has the role viewer.
 #pragma once
 
 #include <functional>

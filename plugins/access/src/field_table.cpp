@@ -92,7 +92,8 @@ struct RefusedValues {
     refused.emplace(std::pair(key.empty() ? path : path + "[" + key + "]", std::move(value)),
                     remedy);
   }
-  // Refuses the value unless the grant has the permission `asked`. The remedy begins with `first`.
+  // Refuses the value unless the grant has the permission `asked`. `first` is put before the
+  // remedy's text.
   void RequirePermission(const privileges::Asked& asked, std::string value,
                          const std::string& key = "", const std::string& first = "") {
     if (Permits(asked)) return;
@@ -383,7 +384,7 @@ std::string WildcardOf(const std::string& host) {
   return "*" + host.substr(std::min(host.find('.'), host.size()));
 }
 
-// Returns the hosts at which services of other teams answer.
+// Returns the host names of the domains of all services that are not the caller's.
 std::set<std::string> HostsOfOthers(const Viewpoint& from) {
   std::set<std::string> hosts;
   const auto services = from.view->Find<pb::Service>(By::All());

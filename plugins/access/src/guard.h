@@ -1,4 +1,5 @@
-// Authorizes the calls of grants, and of tasks that have a viewer's socket.
+// Authorizes the calls that are made with a grant, and the calls of tasks whose Docker socket has
+// the role viewer.
 #pragma once
 
 #include <deque>

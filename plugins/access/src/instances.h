@@ -8,7 +8,8 @@
 
 namespace swarm::access {
 
-// Provides the Authenticator, in the scope kNode, where gateways live.
+// Provides the Authenticator, in the scope kNode, so that plugins of that scope, such as dockerapi,
+// can use it.
 Result<std::unique_ptr<Instance>> CreateForNode(InstanceContext& context);
 // Attaches the store to the Authenticator, guards the RPC table and serves swarmd.v1.Grants, in the
 // scope kManager.

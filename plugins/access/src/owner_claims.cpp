@@ -148,8 +148,8 @@ Status CheckOwnedCount(const Caller& caller, std::size_t used, std::size_t added
 CallOptions OwnerCallOptions() {
   CallOptions options;
   options.timeout = std::chrono::seconds(30);
-  // Make the calls in the node's name. Deployers cause them, so they must not use up the local
-  // socket's share of the audit log.
+  // Make the calls in the node's name. Deployers cause them, so their records must not take the
+  // space in the audit log that belongs to the local socket's user.
   NameCaller({Caller::Kind::kNode, "", "@", "", Role::kAdmin}, &options.metadata);
   return options;
 }

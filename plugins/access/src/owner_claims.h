@@ -32,8 +32,9 @@ void StoreOwner(const std::shared_ptr<Channel>& own, const Reader& store, const 
 // Returns the options for calls that write owner records.
 CallOptions OwnerCallOptions();
 
-// Claims names after the guard and before the handler. So the guard's checks write nothing, and no
-// object exists before its owner record. Threading: [any].
+// Stores the owners of new names after the guard (the filter that authorizes the call, guard.h) and
+// before the handler. So the guard's checks write nothing, and no object exists before its owner
+// record. Threading: [any].
 class OwnerClaims final : public CallFilter, public std::enable_shared_from_this<OwnerClaims> {
  public:
   // `own` is a channel to this node.

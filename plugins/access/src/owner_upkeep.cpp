@@ -54,7 +54,8 @@ std::vector<Owner> OwnersToStoreFirst(const OwnerTable& table, const std::string
   return owners;
 }
 
-// A templated mount can create many volumes. The record of its pattern covers them all.
+// Returns whether a pattern with the same owner covers the volume `name`, which then needs no
+// record of its own. A pattern stands for all volumes that a templated mount can create.
 bool HasPatternRecord(const OwnerTable& table, const std::string& name) {
   for (std::size_t size = 1; size <= name.size(); ++size) {
     for (const char* rest : {"*", "#"}) {

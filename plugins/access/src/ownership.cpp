@@ -171,7 +171,7 @@ std::string Ownership::StackOfImage(const std::string& image) const {
     return from_.caller.Sees(found->second.stack) ? found->second.stack : "";
   }
   // A loaded image takes precedence over a registry's, so a deployer must not load an image under a
-  // name that other teams may pull.
+  // name that other grants' stacks may pull.
   if (reference->registry != registry::kDockerHub || images_in_use().of_others.contains(name) ||
       IsWellKnownImage(name)) {
     return "";

@@ -33,7 +33,8 @@ Payload PayloadOf(const Write& write) {
   return Payload::Of(std::move(load));
 }
 
-// Keeps only the fields that PlannedView::PutStandIn needs on the leader.
+// Keeps only the fields that the leader needs to put a placeholder for the refused object into the
+// plan (PlannedView::PutStandIn).
 Write WithoutContent(const Write& write) {
   Write out;
   out.set_id(write.id());
@@ -106,7 +107,8 @@ class PlanInspection {
     return spec == nullptr ? Status::Ok() : CheckQuota(lookups_.from.caller, *view_, *spec);
   }
 
-  // The real write would claim these names after its check.
+  // Counts the volume and image names that the real write would claim, and refuses the write if the
+  // grant would own too many.
   Status CountNewOwners(const Write& write, const Payload& checked) {
     SWARM_ASSIGN_OR_RETURN(auto owners, NewOwnersOf(lookups_.names, MethodOf(write), checked));
     std::erase_if(owners, [this](const Owner& one) {

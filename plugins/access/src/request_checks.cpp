@@ -66,8 +66,8 @@ Status CheckNew(const Lookups& lookups, const std::string& kind, const pb::Annot
                 "_ belong to another stack\nhint: choose another name");
 }
 
-// Without a label, a secret or config belongs to the stack that its name begins with, as a volume
-// does.
+// Adds the stack label if the request has none. Such a secret or config belongs to the stack that
+// its name begins with, as a volume does.
 template <class Request>
 Request WithStackOfName(const Lookups& lookups, Request request, Payload* payload) {
   pb::Annotations& object = *request.mutable_spec()->mutable_annotations();
@@ -121,8 +121,9 @@ bool IsSingleRun(const pb::ServiceSpec& spec) {
          spec.replicated_job().max_concurrent() <= 1;
 }
 
-// The job of `swarmctl run` may keep the restricted values of the service that it was copied from,
-// but only while it remains such a job.
+// Refuses the fields that a deployer may not set. `swarmctl run` copies a service into a one-off
+// job. That job may keep such fields of the original service, but only while it remains a one-off
+// job.
 Status CheckServiceFields(const Viewpoint& from, const pb::ServiceSpec& spec,
                           const pb::ServiceSpec* stored) {
   const std::string subject = "service " + spec.annotations().name();
@@ -427,8 +428,8 @@ Status Check(Lookups& lookups, const swarmd::v1::CopyLocalVolumeRequest& request
   return CheckOwnVolume(lookups, request.target_name());
 }
 
-// The services must be the caller's, because the answer reveals every volume that services of these
-// names mount or have mounted.
+// The services must be the caller's, because the answer reveals every volume that services with the
+// request's names mount or have mounted.
 Status Check(Lookups& lookups, const swarmd::v1::DataPlanRequest& request, Payload* /*payload*/) {
   SWARM_RETURN_IF_ERROR(CheckOwnStack(lookups, request.stack()));
   if (request.services_size() > validation::kMaxWrites)

@@ -11,7 +11,8 @@ using RequestCheck = Status (*)(Lookups& lookups, Payload* request);
 // Checks a further message of a stream whose first message was checked.
 using LaterCheck = Status (*)(Payload* message);
 
-// For methods with `own_checks`. Returns null if the request type names no object of a stack.
+// Returns the check for a method whose .proto options set `own_checks`. Returns null if the request
+// type names no object of a stack.
 RequestCheck CheckFor(const google::protobuf::Descriptor& request);
 LaterCheck LaterCheckFor(const google::protobuf::Descriptor& request);
 

@@ -165,8 +165,8 @@ bool ChangesOnlyChangeable(Lookups& lookups, const pb::ServiceSpec& spec,
       WithoutChangeable(spec, reads_labels), WithoutChangeable(stored, reads_labels));
 }
 
-// `given` is the spec whose privileges the service may keep if it runs the same image and command,
-// or null.
+// The service may keep the privileges of the spec `given` if it runs the same image and command.
+// `given` may be null.
 Status CheckPrivilegesAndForeignUses(Lookups& lookups, const pb::ServiceSpec& spec,
                                      const pb::ServiceSpec* given) {
   const Viewpoint& from = lookups.from;

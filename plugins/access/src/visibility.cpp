@@ -41,7 +41,7 @@ bool Show(const Viewpoint& from, const pb::Node& node, pb::Node* out) {
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   out->clear_attachment();
 #pragma GCC diagnostic pop
-  // A logged fault may concern any stack.
+  // Hide the labels that quote warnings from the node's log, because they may concern any stack.
   for (const auto& [label, text] : node.description().engine().labels()) {
     if (label.starts_with(conditions::kLoggedPrefix))
       out->mutable_description()->mutable_engine()->mutable_labels()->erase(label);

@@ -35,7 +35,8 @@ struct Viewpoint {
 using AnswerFilter = Result<std::optional<Payload>> (*)(const Viewpoint& from,
                                                         const Payload& answer);
 
-// For methods with `own_checks`. Returns null if every caller may see the whole response.
+// Returns the filter for a method whose .proto options set `own_checks`. Returns null if every
+// caller may see the whole response.
 AnswerFilter FilterFor(const google::protobuf::Descriptor& response);
 
 }  // namespace swarm::access

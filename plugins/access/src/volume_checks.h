@@ -14,8 +14,8 @@ Status CheckOwnVolume(Lookups& lookups, const std::string& name);
 // Like CheckOwnVolume, and also refuses options and labels that reach beyond the caller's stacks.
 Status CheckNewVolume(Lookups& lookups, const swarmd::v1::CreateLocalVolumeRequest& request);
 
-// Returns PermissionDenied if the service newly asks to be near another team's volume. `stored` may
-// be null.
+// Returns PermissionDenied if the service newly asks, with the label swarm.volumes.near, to run
+// near a volume that is not the caller's. `stored` may be null.
 Status CheckNearLabel(const Lookups& lookups, const pb::ServiceSpec& spec,
                       const pb::ServiceSpec* stored);
 

@@ -1,5 +1,5 @@
-// A fixture with the guard in a real RPC table. Behind the guard, every method answers with all
-// objects that the test has stored.
+// A fixture with the guard, the filter that authorizes the calls of grants, in a real RPC table.
+// Behind the guard, every method answers with all objects that the test has stored.
 #pragma once
 
 #include <google/protobuf/descriptor.h>

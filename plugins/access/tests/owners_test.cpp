@@ -29,7 +29,8 @@ std::string ServiceText(const std::string& name, const std::string& stack,
          volume + "' } " + container + " } } }";
 }
 
-// Adds a leader behind the guard, which carries out the calls that pass.
+// Adds a fake leader, which carries out the calls that the guard (the filter that authorizes
+// grants) lets through.
 class OwnersTest : public GuardTest {
  protected:
   OwnersTest() {

@@ -1,4 +1,5 @@
-// Tests how the guard checks the writes in a ValidateDeployment request.
+// Tests how the guard, the filter that authorizes the calls of grants, checks the writes in a
+// ValidateDeployment request.
 #include <gmock/gmock.h>
 
 #include "guard_fixture.h"

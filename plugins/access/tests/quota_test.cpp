@@ -81,7 +81,7 @@ TEST_F(QuotaTest, ANewGrantHasNoLimitsBeforeVersion3) {
 }
 
 TEST_F(QuotaTest, CountsEveryKindOfService) {
-  EXPECT_EQ(Create("replicated { replicas: 5000 }"), "allowed") << "an earlier grant has no limits";
+  EXPECT_EQ(Create("replicated { replicas: 5000 }"), "allowed") << "the grant has no limits yet";
   ASSERT_EQ(Limit("tasks", "10"), "");
   Store(Spec("db", "replicated { replicas: 9 }"));
   EXPECT_EQ(Create("replicated { replicas: 1 }"), "allowed");

@@ -53,7 +53,8 @@ bool IsForDeployers(const rpc::Method& method) {
   return false;
 }
 
-// In the stored objects, VALUE marks what no viewer may see, and "blog" the other stack.
+// In the stored objects, the text VALUE marks data that no viewer may see. The stack "shop" is the
+// caller's, and "blog" is the other stack.
 class RulesTest : public GuardTest {
  protected:
   RulesTest() {

@@ -101,8 +101,8 @@ void AdmissionHttp::Close() noexcept {
   });
 }
 
-// Ends the questions to removed servers. The waiting writes are retried, and then no longer find
-// the server.
+// Fails the pending requests to admission servers that were removed. The waiting writes are
+// retried, and then no longer find the server.
 void AdmissionHttp::DropRemovedServers() {
   std::erase_if(queues_, [view = store_.Read()](const auto& entry) {
     if (IsStored(*view, entry.first)) return false;

@@ -1,4 +1,4 @@
-// The plugin's instances: the policy of the YAML file.
+// The plugin's two instances. Both apply the admission rules from the node's YAML file.
 #pragma once
 
 #include <memory>

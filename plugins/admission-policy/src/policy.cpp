@@ -17,8 +17,8 @@ privileges::Asker AskerOf(const CallContext* call) {
   asker.at_socket = caller.kind == Kind::kSocket;
   if (caller.kind == Kind::kGrant) asker.grant = caller.name;
   if (caller.kind == Kind::kCertificate) asker.certificate = caller.name;
-  // Set the node only for its own calls. A gateway's clients, such as those of dockerapi, arrive
-  // with the identity of the gateway's node, but must not get its rights.
+  // Set the node only for its own calls. The clients of a plugin such as dockerapi arrive with the
+  // identity of that plugin's node, but must not get its rights.
   if (asker.at_socket || caller.kind == Kind::kNode) asker.node = call->caller();
   return asker;
 }
@@ -42,7 +42,8 @@ Result<Policy> Policy::Parse(const std::vector<std::string>& rules,
                         "executor and driver" +
                         (always ? "; it always needs a rule" : ""));
     }
-    // The viewer's socket is a file of the node too, so it is restricted along with mounts.
+    // A Docker socket with a viewer's rights is a file of the node too, so it is restricted along
+    // with mounts.
     if (*kind == privileges::Kind::kMount)
       policy.restricted_.insert(privileges::Kind::kViewerSocket);
     policy.restricted_.insert(*kind);

@@ -43,8 +43,8 @@ Result<mesh::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
   const bool is_open = protections_.at(service.id()).IsOpen();
   for (const std::uint16_t target : targets) {
     if (held.contains(target)) continue;
-    // A service with protected domains reuses no port of its tasks: a proxy may still have an
-    // unprotected route to that port.
+    // A service whose domains are protected (by a password or a list of allowed clients) reuses no
+    // port of its tasks: an HAProxy may still have an unprotected route to that port.
     std::uint16_t number = is_open ? ReuseTaskPort(service.id(), target) : 0;
     if (number == 0) number = TakeUnusedPort(service, target);
     if (number == 0) return NoMeshPortIsFree();

@@ -1,6 +1,6 @@
-// The internal ports of the routing mesh, through which the proxies reach services with a domain.
-// These mesh ports come from the same pool as the published TCP ports. A target is the container
-// port to which a domain leads. This class does no I/O.
+// The internal ports of the routing mesh, through which the nodes' HAProxy instances reach services
+// with a domain. These mesh ports come from the same pool as the published TCP ports. A target is
+// the container port to which a domain leads. This class does no I/O.
 #pragma once
 
 #include <cstdint>

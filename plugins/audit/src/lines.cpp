@@ -53,8 +53,8 @@ bool AppendChange(const api::FieldChange& change, bool first, std::size_t longes
   return false;
 }
 
-// Appends a change for which IsEssential holds. Its values are truncated only if they do not fit
-// even as the first change of a line.
+// Appends an essential change, such as of the image, privileges or mounts (see IsEssential). Its
+// values are truncated only if they do not fit even as the first change of a line.
 bool AppendEssential(const api::FieldChange& change, bool first, std::size_t limit,
                      std::string* out) {
   for (std::size_t longest = kLongestEssentialValue; longest > 0; longest /= 2) {

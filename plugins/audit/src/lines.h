@@ -21,7 +21,7 @@ inline constexpr char kLost[] = "lost";
 // and changes that do not fit are only counted. Changes of the image, privileges and mounts come
 // first. For a successful call, these continue in further lines if they do not fit.
 void AppendLine(const api::AuditRecord& record, std::string* out);
-// Returns the ShareOf the line's user.
+// Returns the account whose space in the log the line uses (ShareOf in shares.h).
 std::string ShareOfLine(std::string_view line);
 // These two functions do not parse the line. TimeOfLine returns zero if the line has no time.
 bool IsWholeLine(std::string_view line);

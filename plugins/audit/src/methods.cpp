@@ -58,7 +58,8 @@ namespace {
 
 // Returns null if the payload is broken.
 MessagePtr Parse(const google::protobuf::Descriptor& type, const Payload& payload) {
-  // Services are created in the thousands, and As does not copy a message that is in memory.
+  // A fast path, because services are created in the thousands: Payload::As does not copy a message
+  // that is already in memory.
   if (&type == pb::CreateServiceResponse::descriptor()) {
     const auto created = payload.As<pb::CreateServiceResponse>();
     return created.ok() ? *created : nullptr;
@@ -253,7 +254,7 @@ bool SpecUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
   return true;
 }
 
-// For objects whose content is secret.
+// Compares only the annotations, for objects whose content is secret.
 bool LabelsUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
   AddUpdate(parsed, "annotations", record);
   return true;
@@ -341,7 +342,8 @@ bool Named(const ParsedCall& parsed, api::AuditRecord* record) {
   return true;
 }
 
-// For a method without `audit_as`.
+// The default, for a method without `audit_as`. Records the request's name and stack, and with the
+// option `audit_fields` its other fields too.
 bool AsDeclared(const ParsedCall& parsed, api::AuditRecord* record) {
   if (parsed.request == nullptr) return true;
   const std::unique_ptr<Message> rest(parsed.request->New());

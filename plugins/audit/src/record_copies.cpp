@@ -35,8 +35,8 @@ Result<std::string> LinesAfter(FileSystem& files, const std::string& folder,
 }
 
 // Returns the next lines after the line `last`. That line is found by its text, because a clock can
-// be set back. Its time is used only if that line was removed to free space, or if the caller's
-// copy is longer than this copy.
+// be set back. Its time is used only if that line was removed to free space, or if the asking
+// manager has newer lines than `folder`.
 Result<std::string> MissingLines(FileSystem& files, const std::string& folder,
                                  const std::string& last) {
   bool found = false;

@@ -1,4 +1,5 @@
-// A manager's copies of the changes that other managers, including former managers, have recorded.
+// A manager's copies of the audit records of changes that other managers, including former
+// managers, have written.
 // Threading: [blocking]; one user at a time.
 #pragma once
 

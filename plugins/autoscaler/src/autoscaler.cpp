@@ -18,7 +18,8 @@ using automation::UpdateStateOf;
 constexpr int kMostSlowAtOnce = 2;
 constexpr Duration kPauseAfterRefusal = std::chrono::minutes(1);
 
-// If a service has no replicas although its minimum is higher, a user has stopped it.
+// Returns whether a user has stopped the service: it has no replicas, although its minimum is above
+// zero.
 bool IsStopped(const pb::Service& service, const Scaling& scaling) {
   return service.spec().replicated().replicas() == 0 && scaling.min > 0;
 }

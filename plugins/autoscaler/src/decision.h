@@ -42,7 +42,7 @@ class RecommendationHistory {
   // Returns the number of replicas that the service should have now.
   std::uint64_t Decide(const Scaling& scaling, const ServiceState& present,
                        const Recommendation& recommendation, SteadyTime now);
-  // Records an increase. The new replicas need time until `until` to take over load.
+  // Records an increase. The new replicas are given until the time `until` to take over load.
   void NoteIncrease(SteadyTime until) { raised_until_ = until; }
 
  private:

@@ -24,8 +24,8 @@ constexpr Duration kRootExpiryWarningTime = std::chrono::days(30);
 // Limits the parsing per request. A certificate takes up to a millisecond, and a client may be
 // waiting.
 constexpr int kMaxParsesPerRequest = 500;
-// Keep a rollback this long, because the verdict that names the failed task may come after the
-// commit that begins the rollback.
+// A rollback is listed as a problem for this long, because the service's health verdict, which
+// names the failed task, may come after the commit that begins the rollback.
 constexpr Duration kRollbackTtl = std::chrono::seconds(6);
 
 template <class M, class Visit>

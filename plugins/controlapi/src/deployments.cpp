@@ -68,7 +68,8 @@ class PlannedTransaction final : public Transaction {
  private:
   static Status NoTasks() { return {Code::kInternal, "a deployment writes no tasks"}; }
 
-  // The allocator frees the ports that an update gives up, and a deployment waits for that.
+  // Frees the published ports of the previous spec, so that later writes may take them. In a real
+  // deployment the allocator does this, and the deployment waits for it.
   static void ReleasePorts(pb::Service* service) {
     if (!service->has_endpoint()) return;
     std::set<std::pair<std::uint32_t, int>> chosen;

@@ -1,4 +1,5 @@
-// Provides the manager's single tally of tasks to the control API and to other plugins.
+// Provides the monitor, which counts each service's tasks once per manager, to the control API and
+// to other plugins.
 #pragma once
 
 #include <memory>

@@ -133,7 +133,8 @@ class NodeReview {
     if (!seen_at.empty() && seen_at != old) SuggestCommandOnNode(kRestartSwarmd, problem);
   }
 
-  // The label is sanitized, because a node can send any labels.
+  // Adds a problem for an engine label that reports a fault. The label's name is sanitized, because
+  // a node can send any labels.
   void AddLabel(const std::string& label, const std::string& text) {
     constexpr std::size_t kLongestName = 40;
     const std::string name =
@@ -217,8 +218,8 @@ void AddIfManagersDiffer(std::vector<const pb::Node*> nodes, ProblemList* out) {
                            "match again", kUpgradeTime});
 }
 
-// Reports ready nodes that share a hostname. Any other node is reported already, and may be the old
-// entry of a machine that has rejoined.
+// Reports ready nodes that share a hostname. A node that is not ready is left out: it has its own
+// problem, and may be the old entry of a machine that has rejoined.
 void AddEqualNames(const std::vector<const pb::Node*>& nodes, ProblemList* out) {
   std::map<std::string_view, std::vector<std::string>> ids_by_name;
   for (const pb::Node* node : nodes) {

@@ -5,7 +5,9 @@
 namespace swarm::controlapi {
 namespace {
 
-// The warning names no other service, because the caller may not be allowed to see it.
+// Warns if one service serves part of a site without the protection (a password or a list of
+// allowed clients) that another service has for that site. The warning does not name the other
+// service, because the caller may not be allowed to see it.
 void WarnOfBypasses(const pb::ServiceSpec& from, const pb::ServiceSpec& to, const Reader& store,
                     admission::Review& review) {
   const std::vector<domains::Route> routes = domains::RoutesOf(to);

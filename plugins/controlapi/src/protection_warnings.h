@@ -1,4 +1,5 @@
-// Warns the writer of a service when the change lets more clients into a site. Threading: [any].
+// Warns the writer of a service when the change weakens the access protection of its domains.
+// Threading: [any].
 #pragma once
 
 #include "admission/review.h"

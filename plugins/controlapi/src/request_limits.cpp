@@ -237,8 +237,9 @@ Demand DemandOf(const pb::ServiceSpec& spec, const Reader& view) {
   return {tasks, tasks * bytes};
 }
 
-// The sum requires reading every service, so small or shrinking services are not checked. They can
-// therefore still be changed in a full cluster.
+// Checks the number and the size of all tasks in the cluster. That requires reading every service,
+// so small or shrinking services are not checked. They can therefore still be changed in a full
+// cluster.
 std::string CheckClusterDemand(const Demand& own, const pb::Service* stored, const Reader& view) {
   if (own.tasks < 1000 && own.bytes < 4 * kKiB * kKiB) return "";
   const Demand before = stored != nullptr ? DemandOf(stored->spec(), view) : Demand();

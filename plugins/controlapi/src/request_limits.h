@@ -22,7 +22,8 @@ Status CheckTaskLimits(const pb::ServiceSpec& spec, const pb::Service* stored, c
 // Checks that the object fits into one entry of the log.
 Status CheckObjectSize(const google::protobuf::Message& object);
 
-// A blank prefix would match every object, and a client might go on to remove what it finds.
+// Refuses blank filters. A blank prefix would match every object, and a client might go on to
+// remove what it finds.
 Status CheckFiltersNotBlank(const google::protobuf::Message& filters);
 
 }  // namespace swarm::controlapi

@@ -30,7 +30,8 @@ void AttemptWrite(const std::shared_ptr<ReviewedWrite>& write) {
       AttemptWrite(write);
     });
   };
-  // Attempts get an empty Gate::Pass, because `write` holds the call's pass until the last attempt.
+  // A Gate::Pass marks a call as being in progress (gate.h). Each attempt gets an empty pass,
+  // because `write` holds the call's pass until the last attempt.
   write->attempt({write->call.backend, {}, std::move(reply), write->call.context}, write->review);
 }
 

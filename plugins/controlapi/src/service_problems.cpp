@@ -22,7 +22,8 @@ using task_counts::Verdict;
 // A task that fails once is usually replaced within this time.
 constexpr Duration kServiceNotifyDelay = std::chrono::seconds(15);
 
-// Each update gets its own problem key, because no recovery is notified for an update's problem.
+// Each update gets its own problem key. An update's problem has no recovery message, and the key of
+// such a problem must not be reused.
 std::string UpdateKey(const pb::Service& service) {
   const pb::UpdateStatus& update = service.update_status();
   return ProblemKey("service", service.id(),

@@ -1,4 +1,5 @@
-// Turns the verdict on a service into problems, with the command to run next.
+// Turns the verdict on a service's health (lib/model/task-counts) into problems, with the command
+// to run next.
 #pragma once
 
 #include <string>

@@ -38,7 +38,8 @@ Result<std::optional<Payload>> WholeList(const View& view, const pb::ListTasksRe
   return std::optional(Payload::FromBytes(std::move(bytes)));
 }
 
-// For a plugin of this node that wants a long list in one piece.
+// Returns a long list in one piece, for a caller that does not read parts, such as a plugin of this
+// node.
 Result<Payload> LongWholeList(const View& view, const pb::ListTasksRequest& request) {
   constexpr std::size_t kMost = std::numeric_limits<std::int32_t>::max();
   SWARM_ASSIGN_OR_RETURN(auto list, WholeList(view, request, kMost, kMost));

@@ -17,7 +17,7 @@
 namespace swarm::controlapi {
 namespace {
 
-// Refuses images that begin with "bad", unless the stored service has the same one.
+// Refuses images that begin with "bad", unless the stored service has the same image.
 class BadImageRefuser final : public Admission {
  public:
   explicit BadImageRefuser(std::string refusal) : refusal_(std::move(refusal)) {}

@@ -1,4 +1,5 @@
 // The conformance suite passes for this control API, and fails for faulty implementations.
+// Notices(case, fault) returns whether the case fails with that fault planted in a method.
 #include "conformance/control_suite.h"
 #include "support/planted_faults.h"
 

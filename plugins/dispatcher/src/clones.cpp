@@ -1,6 +1,6 @@
 // Handles clones: two machines that have the identity of one node. The first machine is served
-// until an operator chooses the second. The refused machine has different data, so an outage of the
-// first does not change the choice.
+// until an operator chooses the second. The second machine stays refused even while the first is
+// down, because it has different data.
 //
 // An address proves nothing, because it may change or belong to a NAT. So a machine is refused only
 // if another agent has resumed the node's session after that machine asked for a session.
@@ -84,9 +84,9 @@ bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
     stream->Finish({Code::kUnavailable, "another session of this node is being opened"});
     return true;
   }
-  // A clone behind the same address is at first taken for a restart. The displaced agent then
-  // retakes the node. If the second agent also tries to retake it, both are alive, so one is a
-  // clone.
+  // A clone behind the same address is at first taken for a restart. The agent that lost its
+  // session to the clone then reconnects, and takes the node back. If the other agent tries to take
+  // it back too, both are alive, so one is a clone.
   const bool suspect =
       record->WasDisplaced(request.session_id()) ? record->retaken : address != served;
   if (!suspect || record->sessions.empty() || !UnderstandsRefusal(request) ||

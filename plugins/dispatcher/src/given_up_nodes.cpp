@@ -9,8 +9,8 @@
 namespace swarm::dispatcher {
 namespace {
 
-// Every session gets the label, so it is bounded. Nodes act on it at once, so older entries are no
-// longer needed.
+// The most addresses in the label. The label is sent to every node, so it must stay small. Nodes
+// drop their routes to these addresses at once, so older entries are no longer needed.
 constexpr std::size_t kMaxGivenUp = 256;
 
 std::string MachineOf(const pb::Node& node) { return base::HostOf(node.status().addr()); }

@@ -1,6 +1,6 @@
-// Tracks the nodes that are given up: removed, or down with no task on a network that should still
-// run. A label lists their addresses for the other nodes, which would otherwise keep their routes
-// to a machine that still runs without its swarmd.
+// Tracks the nodes that are given up: removed, or down and without a task that is attached to a
+// network and should still run. A label lists their addresses for the other nodes, which would
+// otherwise keep their routes to a machine that still runs without its swarmd.
 // Threading: [loop].
 #pragma once
 

@@ -40,9 +40,9 @@ bool Hub::IsSilenceUnexplained(const NodeRecord& record) const {
   const SteadyTime horizon =
       parts_.runtime.clock().SteadyNow() + silence_timeout_ +
       period_ * std::max(parts_.options.grace_multiplier, parts_.options.unknown_grace_multiplier);
-  // After a restore, nodes get a deadline beyond the usual horizon. Only nodes without a session
-  // are meant: a session's deadline may exceed the horizon too, because its period has a random
-  // part.
+  // After a restore from a backup, nodes get a deadline that is later than `horizon`, the latest
+  // usual deadline. Test only nodes without a session: a session's deadline may also be later,
+  // because its heartbeat period has a random part.
   const bool awaited_after_restore = record.session_id.empty() && record.deadline > horizon;
   return record.id != parts_.node.node_id && !awaited_after_restore && !record.IsBeingDemoted() &&
          !reasons::IsShuttingDown(record.node->description());
@@ -90,8 +90,8 @@ void Hub::DetectMassLoss() {
   }
 }
 
-// Marks the nodes down in one batch, or the scheduler would move tasks to those that are not marked
-// yet.
+// Marks the nodes down in one batch, or the scheduler would move tasks to unreachable nodes that
+// are not marked yet.
 void Hub::MarkUnreachableDown() {
   writes_->SetPaused(true);
   for (const std::string& id : std::exchange(silent_, {})) {

@@ -1,4 +1,5 @@
-// Marks nodes whose machines are known to be off as down before their heartbeat timeout.
+// Marks a node as down before its heartbeat timeout if its machine is "silent": the network plugin
+// reports that other nodes cannot connect to that machine either.
 #include <algorithm>
 #include <utility>
 
@@ -31,8 +32,8 @@ void Hub::OnSilentMachine(const attachment::SilentMachine& machine) {
 
 void Hub::MarkSilentMachinesDown() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
-  // Other nodes take about this long to confirm that a machine is unreachable, so a shorter timeout
-  // has already passed.
+  // Other nodes take about this long to confirm that a machine is unreachable, so a timeout that is
+  // no longer than this has already passed.
   constexpr Duration kConfirmationTime = std::chrono::seconds(5);
   const Duration allowed = std::max(period_, silence_timeout_);
   for (const auto& [id, since] : std::exchange(silent_machines_, {})) {
@@ -41,10 +42,11 @@ void Hub::MarkSilentMachinesDown() {
         silent_.contains(id) || !IsSilenceUnexplained(*record)) {
       continue;
     }
-    // Also wait for a missed heartbeat, because heartbeats may take a different path than the
-    // probes.
+    // Also wait for a missed heartbeat, because heartbeats may take a different path than the other
+    // nodes' connection attempts.
     const bool overdue = record->session_id.empty() || now > record->next_heartbeat + period_ / 10;
-    // A mass loss is ruled out only when enough other nodes have been heard since.
+    // A mass loss (most nodes are unreachable at once, see mass_loss.cpp) is ruled out only when
+    // enough other nodes have been heard from after this machine became unreachable.
     const auto unheard = [from = since](const NodeRecord& other) { return other.heard <= from; };
     const bool no_mass_loss = FindMassLoss(unheard).empty();
     if (overdue && no_mass_loss && (allowed <= kConfirmationTime || now >= since + allowed)) {

@@ -1,4 +1,5 @@
-// Tests machines that shut down, clones behind one address, and nodes after a restore.
+// Tests machines that shut down, clones (two machines with one node's identity) behind one address,
+// and nodes after a restore from a backup.
 #include <gmock/gmock.h>
 
 #include "backup/restore_record.h"

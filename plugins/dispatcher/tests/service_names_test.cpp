@@ -1,4 +1,4 @@
-// Tests which node gets the names of which services.
+// Tests which node gets the DNS names of which services. The names are sent as configs.
 #include "attachment/service_names.h"
 
 #include "defaults/defaults.h"

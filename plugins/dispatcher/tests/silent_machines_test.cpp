@@ -1,4 +1,5 @@
-// Nodes whose machines the networks report as unreachable.
+// Tests when a node is marked down if the network plugin reports its machine as unreachable
+// ("silent"). A report is "confirmed" if other nodes cannot reach the machine either.
 #include "attachment/silent_machines.h"
 
 #include <gtest/gtest.h>
@@ -40,7 +41,7 @@ class SilentMachinesTest : public testing::Test {
     sessions_[id] = rig_.Connect(id);
     rig_.Edit<pb::Node>(id, [&id](auto& node) { node.mutable_status()->set_addr("10.0.1." + id); });
   }
-  // Reports the machine as unreachable since now. Real networks report this some seconds later.
+  // Reports the machine as unreachable since now. The real plugin reports this some seconds later.
   void Report(const std::string& id, bool confirmed = true) {
     networks_.Tell({"10.0.1." + id, rig_.sim.Now(), confirmed});
   }

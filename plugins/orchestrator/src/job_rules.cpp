@@ -9,8 +9,8 @@
 namespace swarm::orchestrator {
 namespace {
 
-// Orders tasks by creation. Among tasks created at the same time, the wanted task counts as the
-// latest.
+// Orders tasks by creation. Among tasks created at the same time, a task that is still meant to run
+// (IsWanted) counts as the latest.
 bool CreatedBefore(const TaskPtr& a, const TaskPtr& b) {
   return std::tuple(a->created_at, IsWanted(*a), TaskTimestamp(*a)) <
          std::tuple(b->created_at, IsWanted(*b), TaskTimestamp(*b));

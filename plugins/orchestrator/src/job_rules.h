@@ -15,7 +15,7 @@ bool IsOfThisRun(const pb::Service& service, const Task& task);
 // run. The restart policy applies to failures only: a task lost with its node is always replaced.
 bool MayRunAgain(const pb::Service& service, const Slot& tasks);
 
-// The state of a job's slot in this run.
+// The state of a job's slot in this run. A task is "wanted" until it is told to stop.
 struct JobSlot {
   TaskPtr complete;       // the task that has completed the slot
   TaskPtr wanted;         // otherwise, the task that should complete it

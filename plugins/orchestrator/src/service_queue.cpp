@@ -9,8 +9,8 @@
 namespace swarm::orchestrator {
 namespace {
 
-// This many starting tasks keep the allocator and the scheduler busy, yet pass through both in a
-// fraction of a second.
+// This many starting tasks (see IsStarting) keep the allocator and the scheduler busy, yet pass
+// through both in a fraction of a second.
 constexpr std::size_t kMostUnderWay = 1000;
 // After this time, a starting task no longer counts against kMostUnderWay. It is blocked by
 // something that reports no error, such as a plugin.
@@ -20,7 +20,7 @@ constexpr Duration kLongestStart = std::chrono::seconds(2);
 constexpr std::uint64_t kWorkPerTurn = 2000;
 constexpr Duration kTimePerTurn = std::chrono::milliseconds(5);
 
-// Whether a wanted task has no node yet, and no error that says what it waits for.
+// Whether a task that should run has no node yet, and no error that says what it waits for.
 bool IsStarting(const Task& task) {
   return task.status.state < pb::ASSIGNED && IsWanted(task) && task.status.err.empty();
 }

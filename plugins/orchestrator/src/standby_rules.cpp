@@ -135,9 +135,9 @@ bool StandbyRules::IsReplaceable(const Task& kept) {
   return tools_.restarts.ShouldRestart(kept) && !HasSuccessor(view_, service_, kept);
 }
 
-// Returns whether the kept task may be stopped in favour of its standby. In a mass loss, that
-// requires the leader to reach some other node. Otherwise the leader itself may be cut off, and a
-// standby on its machine would serve no clients.
+// Returns whether the kept task may be stopped in favour of its standby. If most nodes became
+// unreachable at once (a mass loss), that requires the leader to reach some other node. Otherwise
+// the leader itself may be cut off, and a standby on its machine would serve no clients.
 bool StandbyRules::MayGiveUp(const Task& kept) {
   if (!silence_reversible_ || !slots::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id))) return true;
   if (!reaches_other_nodes_.has_value()) {

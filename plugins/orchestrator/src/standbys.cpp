@@ -10,7 +10,8 @@
 namespace swarm::orchestrator {
 namespace {
 
-// A review reads all kept tasks of a service, so many events must share one review.
+// A review reads all kept tasks of a service: the tasks that may still run on unreachable nodes. It
+// waits this long per task before it begins, so that many events share one review.
 constexpr Duration kReviewPausePerTask = std::chrono::microseconds(10);
 constexpr Duration kReviewRetry = std::chrono::seconds(1);
 

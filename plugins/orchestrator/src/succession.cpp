@@ -38,7 +38,8 @@ bool HasTakenOver(const pb::Service& service, const Task& next) {
   return next.desired_state == pb::RUNNING && (!slots::StartsFirst(service) || Serves(next));
 }
 
-// Whether a task of the present version is to replace the task, or has failed to.
+// Whether the slot has another task of the service's present version that should run, or that has
+// failed.
 bool HasUpToDateSuccessor(const pb::Service& service, const Task& task, const Reader& reader) {
   bool found = false;
   FindInSlot(reader, task.service_id, SlotOf(task), [&](const TaskPtr& other) {

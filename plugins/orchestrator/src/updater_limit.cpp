@@ -18,7 +18,8 @@ namespace {
 // How often to check whether a lost node still blocks the update. Polling is needed, because no
 // task event shows that a lost node has been drained.
 constexpr Duration kLostNodePollInterval = std::chrono::seconds(5);
-// See RestOfProbation.
+// The longest wait after the first updated slot, in which a crash of the new version can show. See
+// RestOfProbation.
 constexpr Duration kProbation = std::chrono::seconds(1);
 
 }  // namespace

@@ -280,7 +280,7 @@ TEST_F(JobsTest, ATaskOfALostNodeRunsElsewhereAtOnceAndIsNoFailure) {
   EXPECT_EQ(world_.GetTask(next)->desired_state, pb::SHUTDOWN);
   // Its replacement completes too, just before it is told to stop.
   world_.SetState(next, pb::COMPLETE);
-  EXPECT_TRUE(world_.Until([&] { return !world_.GetTask(next); })) << "counted once";
+  EXPECT_TRUE(world_.Until([&] { return !world_.GetTask(next); })) << "the duplicate is removed";
   EXPECT_EQ(Completed(), 1u);
 }
 
@@ -346,7 +346,8 @@ class GlobalJobsTest : public JobsTest {
   }
 };
 
-// As in SwarmKit, except that there new nodes wait for the next change of the service.
+// As in SwarmKit, except that SwarmKit runs the job on a new node only after the next change of the
+// service.
 TEST_F(GlobalJobsTest, RunsOnceOnEachEligibleNode) {
   AddLabelledNode("a", "a");
   AddLabelledNode("b", "b");

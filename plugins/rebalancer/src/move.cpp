@@ -122,7 +122,8 @@ Step Move::Arrive(const View& view, WallTime wall, SteadyTime now) {
     return TidyUp(view, now);
   }
   const pb::TaskState enough = pace_.start_first ? pb::RUNNING : pb::READY;
-  // While the new task's port for its domain is still closed, only the old task can serve.
+  // Also wait until the new task listens on the port to which its domain leads. Until then only the
+  // old task can serve.
   if (next->status.state < enough || reasons::AwaitsPort(next->status.state, next->status.message))
     return {};
   phase_after_step_ = pace_.start_first ? Phase::kWatching : Phase::kStopping;

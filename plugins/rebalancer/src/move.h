@@ -47,8 +47,8 @@ class Move {
   // `patience` is how long the new task may take to become ready to replace the old task.
   Move(Tasks tasks, Pace pace, SteadyTime now, Duration patience);
 
-  // Returns the step to write now, which may be empty. After writing a step, call Taken with the
-  // result of Step::Take before calling Next again.
+  // Returns the step to write now, which may be empty. After writing a step, call OnStepWritten
+  // with the result of Step::Take before calling Next again.
   Step Next(const View& view, WallTime wall, SteadyTime now);
   void OnStepWritten(bool applied, SteadyTime now);
 

@@ -20,7 +20,7 @@ Status CheckLabels(const pb::ServiceSpec& spec);
 // Returns whether the service's tasks may be moved to spread them. False if its labels are invalid.
 bool MayMove(const pb::Service& service, WallTime now);
 
-// Returns whether the service's task may move back to the node of its project.
+// Returns whether the service's task may move back to the node on which its Compose project runs.
 bool MayReturn(const pb::Service& service, WallTime now);
 
 // The service's update policy, for a move.

@@ -195,7 +195,8 @@ void Rebalancer::ContinueSearch() {
   const auto ended = std::exchange(search_, nullptr);
   if (ended->homeward) return BeginMove(*ended->homeward, true);
   if (BeginPlanned()) return;
-  // If a home was unknown, search again soon: the nodes' answers are cached for only a few seconds.
+  // If a home was unknown, search again soon: the nodes' answers, from which the affinity plugin
+  // finds the home, are cached for only a few seconds.
   next_move_ = now + (ended->incomplete ? kTick : std::max(options_.pause, kPauseAfterChange));
   if (ended->incomplete) KeepTickingFor(2 * kTick);
 }

@@ -15,7 +15,7 @@ namespace {
 // A node, with the counts that matter for one service.
 struct Place {
   Load* load = nullptr;
-  std::vector<std::string> groups;  // one per preference; each is nested in the previous group
+  std::vector<std::string> groups;  // one per placement preference; nested, the widest first
   std::uint64_t service_tasks = 0;  // tasks of the service
   std::vector<TaskPtr> may_leave;   // oldest first; the last task moves first
 

@@ -1,10 +1,11 @@
 // Measures how tasks are spread over the nodes, and finds moves that spread them better.
 //
 // A move is judged by these counts, in order: the service's tasks in each group of each placement
-// preference, the service's tasks on each node, and all tasks on each node. The first count in
-// which source and target do not merely swap values decides: the move is good if the source had at
-// least two more than the target. Each good move thus lowers the sums of the squares of these
-// counts, compared in that order, so a sequence of good moves always ends and never cycles.
+// preference, the service's tasks on each node, and all tasks on each node. A count is skipped if
+// the source has exactly one task more than the target, because the move would only swap the two
+// values. The first other count decides: the move is good if the source has at least two more than
+// the target. Each good move thus lowers the sums of the squares of these counts, compared in that
+// order, so a sequence of good moves always ends and never cycles.
 #pragma once
 
 #include <cstdint>

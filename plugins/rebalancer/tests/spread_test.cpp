@@ -175,7 +175,8 @@ TEST_F(SpreadTest, OnlyToNodesWithTheExecutorAndTheNetworks) {
   EXPECT_EQ(Next("web"), "a>d");
 }
 
-// The sums of squares that a good move lowers, in their order.
+// Returns the sums of the squared task counts: per service and zone, per service and node, and per
+// node. A good move lowers this list in lexicographic order.
 std::vector<std::uint64_t> Unevenness(const Reader& reader, const std::set<std::string>& services) {
   std::map<std::string, std::uint64_t> zones;
   std::map<std::string, std::uint64_t> own;

@@ -10,8 +10,8 @@
 
 namespace swarm::releases {
 
-// Adjusts the plan to spare running migrations, and to repeat migrations whose work was lost.
-// Returns warnings. Call this before the plan's release begins.
+// Adjusts the plan so that it leaves running migrations alone, and repeats migrations whose work
+// was lost. Returns warnings. Call this before the plan's release begins.
 std::vector<std::string> ApplyMigrationRules(const Recorder& recorder, const Reader& store,
                                              api::ReleasePlan* plan);
 

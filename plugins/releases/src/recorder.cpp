@@ -21,7 +21,7 @@ using task_counts::State;
 constexpr Duration kSettle = std::chrono::seconds(2);
 constexpr Duration kSettleAfterFailure = std::chrono::seconds(10);
 // How long to wait for announced writes (see recorder.h) while all services are healthy. A client
-// that is still alive makes them at once, or after an election.
+// that is still alive makes these writes at once, or after an election.
 constexpr Duration kAnnouncedWritesTimeout = std::chrono::minutes(1);
 // The longest pause between two writes of one deployment. Docker's client queries a registry
 // between writes.

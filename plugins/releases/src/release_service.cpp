@@ -31,8 +31,9 @@ Status CheckBegin(const api::BeginReleaseRequest& request) {
   return {Code::kInvalidArgument, "the names of a release's services exceed 256 KiB"};
 }
 
-// Numbers the distinct values of each hidden variable. Otherwise releases that differ only in a
-// variable would look the same to a viewer.
+// A viewer does not see the values of environment variables. This function gives each distinct
+// value of a variable a number, so that releases that differ only in such a value do not look the
+// same.
 void NumberHiddenValues(api::ListReleasesResponse* response) {
   using Values = std::multiset<std::string>;
   // Each variable of each service is numbered separately, so that viewers cannot compare two

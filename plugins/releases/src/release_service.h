@@ -1,4 +1,5 @@
-// The component that feeds the recorders, stores their releases, and serves swarmd.v1.Releases.
+// The component that passes the changes of services to each stack's Recorder, stores the resulting
+// releases, and serves swarmd.v1.Releases.
 #pragma once
 
 #include <functional>

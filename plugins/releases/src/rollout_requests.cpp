@@ -149,7 +149,7 @@ void Rollouts::Admit(Entry& entry, Submission submission) {
       *response.mutable_release() = entry.record.release();
     return submission.reply(Payload::Of(std::move(response)));
   }
-  // The new release notes which services are failing now.
+  // Assess first, because the new release records which services were failing before it began.
   parts_.recorder_of(request.stack()).Assess(parts_.verdicts, context_.Now());
   if (entry.runs()) {
     Supersede(request.stack());

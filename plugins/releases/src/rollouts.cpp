@@ -231,7 +231,8 @@ void Rollouts::Save(Entry& entry, Done done) {
     SetTimestamp(context_.Now() + std::clamp(timeout, Duration::zero(), kMaxTimeout),
                  entry.record.mutable_deadline());
   }
-  // A new leader compares the record with the newest release, so both are written at once.
+  // A new leader compares the rollout's record with the newest release, so both are written in one
+  // transaction.
   auto write = [record = entry.record, releases = parts_.recorder_of(entry.stack()).Unsaved(),
                 keep = parts_.keep](Transaction& tx) {
     const std::string key = kit::DerivedId(record.request().stack());

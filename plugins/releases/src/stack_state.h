@@ -15,8 +15,8 @@ namespace swarm::releases {
 std::optional<rollout::Observation> ObserveService(const Reader& store, const std::string& stack,
                                                    const std::string& id);
 
-// Returns whether the recorder has caught up with the store. A write's event arrives later than its
-// answer.
+// Returns whether the recorder has caught up with the store. It may lag, because a write is
+// answered before its event arrives.
 bool HasSeenAllWrites(const Recorder& recorder, const Reader& store);
 // Returns whether the stack's services are unchanged since the plan was made.
 bool IsCurrent(const api::ReleasePlan& plan, const Recorder& recorder);

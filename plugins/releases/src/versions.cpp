@@ -10,8 +10,8 @@
 namespace swarm::releases {
 namespace {
 
-// Returns whether the record is current. A leader without this plugin may have updated the service
-// since the record was written.
+// Returns whether the record of earlier specifications belongs to the service's current version. A
+// leader without this plugin may have updated the service since the record was written.
 bool IsRecordCurrent(const std::optional<api::ServiceVersions>& record,
                      const pb::Service& service) {
   return record && record->version() == service.spec_version().index();

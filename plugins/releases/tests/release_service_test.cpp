@@ -1,4 +1,5 @@
-// The component batches its writes. These tests check that no answer depends on their timing.
+// The component batches its writes. These tests check that no answer depends on their timing. The
+// "needs" of releases are the images, secrets and configs that must be kept for a rollback.
 #include <gmock/gmock.h>
 
 #include <chrono>

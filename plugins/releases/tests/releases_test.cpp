@@ -1,4 +1,5 @@
-// Tests how sequences of writes, verdicts and leader changes shape a stack's history.
+// Tests how sequences of writes, health verdicts and leader changes shape a stack's history. A
+// write is "announced" if a client has listed its service when it began the release.
 #include <gmock/gmock.h>
 
 #include <chrono>
@@ -167,15 +168,15 @@ TEST_F(RecorderTest, RepeatingADeploymentDoesNotExcuseTheServicesThatItBroke) {
   Write("web", "1", State::kFailing);
   After(3s);
   Begin({"late"});
-  EXPECT_FALSE(is_excused()) << "the rest of an unfinished release";
+  EXPECT_FALSE(is_excused()) << "this release only finishes the previous one";
   Write("late", "1");
   After(3s);
   Begin({});
-  EXPECT_FALSE(is_excused()) << "nothing to write";
+  EXPECT_FALSE(is_excused()) << "a deployment without changes is no excuse";
   api::BeginReleaseRequest retry;
   retry.add_to_write("late");
   recorder_->Begin(retry, "ann", now_, true);
-  EXPECT_FALSE(is_excused()) << "failed tasks start again";
+  EXPECT_FALSE(is_excused()) << "a retry of the failed tasks is no excuse";
 }
 
 TEST_F(RecorderTest, AnAutomaticRollbackFailsTheReleaseForGood) {
@@ -337,7 +338,8 @@ TEST(RecordsTest, FailuresDoNotDisplaceTheLastReleasesThatConverged) {
   EXPECT_TRUE(ReadReleases(*world.view(), "S").at(0).too_large());
 }
 
-// Each letter is the image of one update. Images with capital letters never run.
+// Returns the image that a rollback leads to. Each letter is the image of one update. Images with
+// capital letters never run.
 std::string TargetAfter(const std::string& images) {
   pb::Service service;
   service.mutable_spec()->mutable_task()->mutable_container()->set_image(images.substr(0, 1));

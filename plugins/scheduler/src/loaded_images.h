@@ -1,4 +1,5 @@
-// The platforms of loaded images, from the records of the plugin `images`.
+// The platforms of the images that users have loaded into the cluster, from the records of the
+// plugin `images`.
 #pragma once
 
 #include <map>

@@ -13,7 +13,8 @@ namespace swarm::scheduler {
 // stands still while a plugin computes.
 using Stopwatch = std::function<SteadyTime()>;
 
-// A stopwatch that stands still while the core passes a question to the plugin's thread.
+// Returns a stopwatch that leaves out the time which the core needs to pass a call to the plugin's
+// thread.
 template <class Role>
 Stopwatch StopwatchFor(const Role& plugin, Stopwatch now) {
   const auto* on_thread = dynamic_cast<const base::AnswersOnThread*>(&plugin);

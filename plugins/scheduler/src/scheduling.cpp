@@ -180,7 +180,8 @@ bool Scheduler::Try(Group& group, std::size_t most) {
                         return MayFitSoon(*node, stuck->pipeline);
                       });
     if (!stuck->confined && !own.empty()) {
-      // The task stays with its data if only its predecessor is in the way.
+      // The task waits for the nodes of its affinity, which have its data, if it would fit there in
+      // place of its predecessor.
       const TaskPtr old = LenderOf(*group.tasks.begin()->second, stuck->pipeline, *context_.Read());
       stuck->confined = old && group.affinity.Has(old->node_id);
     }

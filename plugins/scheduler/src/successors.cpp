@@ -29,7 +29,8 @@ void Scheduler::NoteSuccessors(const View& view) {
     if (!old) continue;
     successors_[task->id] = {task, old->node_id};
     if (StartsFirst(*task, view)) continue;
-    // Mark the old task as leaving, or its resources would push its successor to another node.
+    // Mark the old task as leaving. Otherwise it would still count towards its node's load, and its
+    // successor would go to another node.
     const auto [entry, added] = leaving_.try_emplace({task->service_id, task->slot}, old);
     if (added) nodes_.SetLeaving(*old, services_.Of(old->service_id), true);
   }

@@ -12,7 +12,8 @@
 namespace swarm::schedules {
 namespace {
 
-// A record from this far in the future was written while a clock was wrong.
+// If a service's record of runs is dated this far in the future, it was written while a clock was
+// wrong.
 constexpr auto kMaxClockSkew = std::chrono::hours(24);
 
 bool WasMissed(const Schedule& schedule, cron::Time now, const Options& options) {

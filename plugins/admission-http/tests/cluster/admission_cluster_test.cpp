@@ -46,8 +46,8 @@ class AdmissionClusterTest : public testing::Test {
     held_.clear();
   }
 
-  // Starts the template server, and returns its URL. With `tls`, it presents the certificate
-  // server.pem of `files_`.
+  // Starts the example admission server from the SDK's templates, and returns its URL. With `tls`,
+  // it presents the certificate server.pem of `files_`.
   std::string StartTemplate(bool tls = false,
                             const std::string& templates = SourceDirectory() + "/sdk/templates") {
     const std::string port = std::to_string(FreePort());
