@@ -412,7 +412,7 @@ TEST_F(DeployerTest, SetsOnlyWhatTheTableAllows) {
       Says("subnet[127.0.0.0/24]"));
 }
 
-TEST_F(DeployerTest, AStoredServiceAndItsRunsKeepARefusedValue) {
+TEST_F(DeployerTest, AStoredServiceAndItsOneOffJobsKeepARefusedValue) {
   const std::string had = "oom_score_adj: -500";
   Put(Parsed<pb::Service>("id: 'web' spec " + SpecText("shop_web", "shop", "", had)));
   EXPECT_EQ(Update(SpecText("shop_web", "shop", "", had, "other")), "allowed");
@@ -631,7 +631,7 @@ TEST_F(DeployerTest, AnImportCannotChangeItsVolume) {
   EXPECT_FALSE(arrives("name: 'blog_a'"));
 }
 
-TEST_F(DeployerTest, AsksToBeNearItsOwnVolumesOnly) {
+TEST_F(DeployerTest, TheNearLabelMayAddOnlyOwnVolumes) {
   const auto near = [](const std::string& names) {
     std::string spec = SpecText("shop_web", "shop");
     return spec.insert(spec.find("labels"),

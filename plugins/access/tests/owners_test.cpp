@@ -303,7 +303,7 @@ TEST_F(OwnersTest, AnOwnerOutlivesItsStackAndLaterGrantsAndOtherUsers) {
   EXPECT_THAT(Send("ci", "CreateLocalVolume", "name: 'shop_eu_new'"), HasSubstr("none of"));
 }
 
-TEST_F(OwnersTest, AWiderGrantReservesNothing) {
+TEST_F(OwnersTest, AGrantWithAWiderPatternReservesNoNames) {
   Grant("ci", api::Grant::DEPLOYER, {"shop"});
   Grant("all", api::Grant::DEPLOYER, {"*", "shop*"});
   Grant("previews", api::Grant::DEPLOYER, {"shop-*"});

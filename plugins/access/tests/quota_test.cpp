@@ -76,7 +76,7 @@ class QuotaTest : public GuardTest {
   std::vector<std::shared_ptr<Channel>> channels_;
 };
 
-TEST_F(QuotaTest, ANewGrantHasNoLimitsBeforeVersion3) {
+TEST_F(QuotaTest, ANewGrantHasNoLimitsBeforeDefaults3) {
   EXPECT_TRUE(DefaultLimits(*store_.Read()).empty());
 }
 
@@ -118,7 +118,7 @@ TEST_F(QuotaTest, ADeployerHasOnlyTheDomainsOfItsGrant) {
   }
 }
 
-TEST_F(QuotaTest, AWildcardPermissionTakesNothingFromAnotherTeam) {
+TEST_F(QuotaTest, AWildcardPermissionDoesNotCoverDomainsOfOtherStacks) {
   const auto create = [this](const std::string& domains) {
     auto spec = Spec("web", "replicated { replicas: 1 }");
     (*spec.mutable_annotations()->mutable_labels())["swarm.domain"] = domains;
@@ -249,7 +249,7 @@ TEST_F(QuotaTest, ConcurrentImageUploadsShareOneLimit) {
   EXPECT_THAT(second(piece).message(), HasSubstr("at least 11B of loaded images"));
 }
 
-TEST_F(QuotaTest, ARunNeedsThePermissionExecAndCountsAsATask) {
+TEST_F(QuotaTest, AOneOffJobNeedsThePermissionExecAndCountsAsATask) {
   pb::ServiceSpec run = Spec("run", "replicated_job { max_concurrent: 1 total_completions: 1 }");
   (*run.mutable_annotations()->mutable_labels())["swarm.run-of"] = "shop_web";
   Store(Spec("web", "replicated { replicas: 2 }"));

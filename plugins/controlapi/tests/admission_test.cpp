@@ -110,7 +110,7 @@ TEST_F(AdmissionTest, AValidationAlsoAsksTheAdmissionPlugins) {
   EXPECT_EQ(validation::StatusOf(answer.refusals(0)), kRefused);
 }
 
-TEST_F(AdmissionTest, ALoginStaysWithItsRegistry) {
+TEST_F(AdmissionTest, ALoginIsDroppedIfTheImageMovesToAnotherRegistry) {
   pb::ServiceSpec spec = WithImage("r.test/app:1");
   pb::ContainerSpec& container = *spec.mutable_task()->mutable_container();
   container.mutable_pull_options()->set_registry_auth("e30=");

@@ -97,7 +97,7 @@ TEST_F(DeploymentsTest, APortIsFreeAfterTheWriteThatGivesItUp) {
               testing::IsEmpty());
 }
 
-TEST_F(DeploymentsTest, ItsInputAndItsAnswerAreBounded) {
+TEST_F(DeploymentsTest, WritesAndRefusalsAreLimitedAndChecked) {
   std::string writes;
   for (int i = 0; i < validation::kMaxWrites; ++i) writes += "writes { load_image: '' }";
   EXPECT_THAT(Refusals(writes), testing::SizeIs(validation::kMaxRefusals));

@@ -50,7 +50,8 @@ TEST_F(RequestLimitsTest, Replicas) {
 
 TEST_F(RequestLimitsTest, LargeTasks) {
   EXPECT_EQ(Create(Large("a", 400, 650'000)), "");
-  EXPECT_EQ(UpdateLast(Large("a", 400, 650'001)), "") << "the old and the new spec fit into one object";
+  EXPECT_EQ(UpdateLast(Large("a", 400, 650'001)), "")
+      << "the old and the new spec fit into one object";
   EXPECT_THAT(UpdateLast(Large("a", 500, 650'000)),
               testing::MatchesRegex(".*500 tasks of 650... bytes, and the limit is 412;.*"));
   EXPECT_THAT(Create(Large("b", 1, 800'000)),

@@ -70,12 +70,12 @@ TEST_F(MachinesTest, OfTwoMachinesBehindOneAddressTheFirstIsServed) {
   EXPECT_FALSE(ShowsClone());
 }
 
-TEST_F(MachinesTest, EarlierAgentsAreNotTakenForClones) {
+TEST_F(MachinesTest, AgentsOfEarlierReleasesAreNotTakenForClones) {
   release = "0.2.0";
   EXPECT_FALSE(Compete()->messages.empty());
 }
 
-TEST_F(MachinesTest, TwoHostsOfOneEngineAreNotTakenForClones) {
+TEST_F(MachinesTest, TwoAgentsOfOnePooledEngineAreNotTakenForClones) {
   PutResource("engine", "e1");
   EXPECT_FALSE(Compete()->messages.empty());
 }

@@ -106,7 +106,7 @@ TEST_F(RefusedWritesTest, TasksOfALostNodeAreOrphanedOnceTheDiskHasSpace) {
   EXPECT_EQ(State("t1"), pb::ORPHANED);
 }
 
-TEST_F(RefusedWritesTest, ANodeThatRegistersAsItsTimeRunsOutIsReady) {
+TEST_F(RefusedWritesTest, ANodeThatRegistersJustBeforeItsTimeoutIsReady) {
   rig_.sim.RunFor(14900ms);
   rig_.store.consensus().Hold();
   auto session = rig_.Session("n1");

@@ -159,7 +159,7 @@ class SilentMachinesWithLongGraceTest : public SilentMachinesTest {
       : SilentMachinesTest({{"grace_multiplier", "1000"}, {"heartbeat_epsilon", "500ms"}}) {}
 };
 
-TEST_F(SilentMachinesWithLongGraceTest, TheNodeIsDownWhicheverPeriodItWasGiven) {
+TEST_F(SilentMachinesWithLongGraceTest, TheNodeIsDownWhateverItsRandomHeartbeatPeriod) {
   Start();
   for (int number = 5; number < 15; ++number) {
     const std::string id = std::to_string(number);

@@ -193,7 +193,7 @@ TEST_F(NotifierTest, AFailureAndItsRecoveryAreSentOnceAcrossLeaders) {
   EXPECT_THAT(After(5min), IsEmpty());
 }
 
-TEST_F(NotifierTest, ARemovedOrStoppedServiceHasNotRecovered) {
+TEST_F(NotifierTest, ARemovedOrStoppedServiceIsNotReportedAsRecovered) {
   broken_ = {"a", "b"};
   for (const std::string& id : broken_) world_.AddService(id, 1);
   EXPECT_EQ(After(1min).size(), 1U);
@@ -377,7 +377,7 @@ TEST_F(NotifierTest, TheNextLeaderSendsAnUndeliveredAlert) {
   EXPECT_EQ(shown.last_error(), "HTTP status 500");
 }
 
-TEST_F(NotifierTest, ReceiversAreCheckedCountedAndRemoved) {
+TEST_F(NotifierTest, WebhooksAreValidatedLimitedAndRemoved) {
   EXPECT_EQ(Add("chat", kChat).code(), Code::kAlreadyExists);
   EXPECT_THAT(Add(kChat, "chat").message(),
               AllOf(HasSubstr("name"), testing::Not(HasSubstr("hunter2"))));

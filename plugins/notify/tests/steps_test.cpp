@@ -81,7 +81,7 @@ TEST_F(StepsTest, ShortFailuresAddUp) {
   EXPECT_EQ(sent_.size(), 1U);
 }
 
-TEST_F(StepsTest, AnUndecidedObjectHasNotRecovered) {
+TEST_F(StepsTest, NoRecoveryIsReportedWhileHealthIsUnknown) {
   Run(1min, failing_);
   Run(1h, Findings{{}, {"service/web"}});
   EXPECT_EQ(sent_.size(), 1U);
@@ -114,7 +114,7 @@ TEST_F(StepsTest, ServicesThatFailOneAfterAnotherShareMessages) {
   EXPECT_EQ(outbox_.reported().size(), 1000U);
 }
 
-TEST_F(StepsTest, AFloodOfServicesLeavesRoomForANode) {
+TEST_F(StepsTest, AFloodOfServiceAlertsLeavesRoomForANodeAlert) {
   Findings flood;
   for (int i = 0; i < 10'000; ++i) flood.alerts.push_back(Failing(std::to_string(i)));
   Run(20s, flood);
@@ -125,7 +125,7 @@ TEST_F(StepsTest, AFloodOfServicesLeavesRoomForANode) {
   EXPECT_EQ(outbox_.reported().size(), kMaxAlerts / 2 + 2);
 }
 
-TEST_F(StepsTest, ADeadReceiverIsTriedSeldomAndThenGetsWhatItMissed) {
+TEST_F(StepsTest, ADeadWebhookIsTriedSeldomAndThenGetsWhatItMissed) {
   webhook_down_ = true;
   Run(1min, failing_);
   Run(1h, healthy_);
@@ -140,7 +140,7 @@ TEST_F(StepsTest, ADeadReceiverIsTriedSeldomAndThenGetsWhatItMissed) {
   EXPECT_TRUE(outbox_.reported().empty());
 }
 
-TEST_F(StepsTest, TheQueueOfADeadReceiverIsBounded) {
+TEST_F(StepsTest, TheQueueOfADeadWebhookIsBounded) {
   webhook_down_ = true;
   int next = 0;
   std::size_t most = 0;

@@ -293,7 +293,7 @@ TEST_F(RecorderTest, AnAnnouncedWriteCountsIfItsAuthorIsLost) {
   EXPECT_THAT(After(3s), ElementsAre("UPDATE CONVERGED", "DEPLOY CONVERGED"));
 }
 
-TEST_F(RecorderTest, OnlyARepeatedRollbackKeepsItsNumber) {
+TEST_F(RecorderTest, OnlyARepeatedRollbackReusesItsReleaseNumber) {
   const std::uint64_t first = Begin({"a"}).number();
   EXPECT_EQ(Begin({"a"}).number(), first + 1);
   Fail(first);

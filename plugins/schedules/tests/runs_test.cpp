@@ -268,7 +268,7 @@ TEST_F(RunsTest, MissedRunsAreMadeUpOnceOrSkipped) {
 }
 
 // A new schedule has no missed runs, however old the service is.
-TEST_F(RunsTest, AScheduleBeginsWhenItIsGiven) {
+TEST_F(RunsTest, ANewScheduleHasNoMissedRuns) {
   world_.AddJob("backup", {});
   world_.sim().RunFor(48h);
   world_.Lead();

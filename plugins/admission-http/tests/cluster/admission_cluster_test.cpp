@@ -257,7 +257,7 @@ TEST_F(AdmissionClusterTest, ALeaderWithoutThePluginRefusesAndLetsTheServerBeRem
   manager.GoodCtl(Creation("web"));
 }
 
-TEST_F(AdmissionClusterTest, TheRuleDoesNotLapseWhileADockerEngineLeads) {
+TEST_F(AdmissionClusterTest, TheFailurePoliciesApplyWhileADockerEngineLeads) {
   if (const auto reason = TestCluster::NoEngines()) GTEST_SKIP() << *reason;
   TestEngine& engine = cluster_.AddEngine();
   TestNode& manager =
