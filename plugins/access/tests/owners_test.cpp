@@ -29,7 +29,8 @@ std::string ServiceText(const std::string& name, const std::string& stack,
          volume + "' } " + container + " } } }";
 }
 
-// Adds a leader behind the guard, which carries out the calls that pass.
+// Adds a fake leader, which carries out the calls that the guard (the filter that authorizes
+// grants) lets through.
 class OwnersTest : public GuardTest {
  protected:
   OwnersTest() {
@@ -302,7 +303,7 @@ TEST_F(OwnersTest, AnOwnerOutlivesItsStackAndLaterGrantsAndOtherUsers) {
   EXPECT_THAT(Send("ci", "CreateLocalVolume", "name: 'shop_eu_new'"), HasSubstr("none of"));
 }
 
-TEST_F(OwnersTest, AWiderGrantReservesNothing) {
+TEST_F(OwnersTest, AGrantWithAWiderPatternReservesNoNames) {
   Grant("ci", api::Grant::DEPLOYER, {"shop"});
   Grant("all", api::Grant::DEPLOYER, {"*", "shop*"});
   Grant("previews", api::Grant::DEPLOYER, {"shop-*"});

@@ -1,4 +1,5 @@
-// Tests machines that shut down, clones behind one address, and nodes after a restore.
+// Tests machines that shut down, clones (two machines with one node's identity) behind one address,
+// and nodes after a restore from a backup.
 #include <gmock/gmock.h>
 
 #include "backup/restore_record.h"
@@ -69,12 +70,12 @@ TEST_F(MachinesTest, OfTwoMachinesBehindOneAddressTheFirstIsServed) {
   EXPECT_FALSE(ShowsClone());
 }
 
-TEST_F(MachinesTest, EarlierAgentsAreNotTakenForClones) {
+TEST_F(MachinesTest, AgentsOfEarlierReleasesAreNotTakenForClones) {
   release = "0.2.0";
   EXPECT_FALSE(Compete()->messages.empty());
 }
 
-TEST_F(MachinesTest, TwoHostsOfOneEngineAreNotTakenForClones) {
+TEST_F(MachinesTest, TwoAgentsOfOnePooledEngineAreNotTakenForClones) {
   PutResource("engine", "e1");
   EXPECT_FALSE(Compete()->messages.empty());
 }

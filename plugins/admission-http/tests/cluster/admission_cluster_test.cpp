@@ -46,8 +46,8 @@ class AdmissionClusterTest : public testing::Test {
     held_.clear();
   }
 
-  // Starts the template server, and returns its URL. With `tls`, it presents the certificate
-  // server.pem of `files_`.
+  // Starts the example admission server from the SDK's templates, and returns its URL. With `tls`,
+  // it presents the certificate server.pem of `files_`.
   std::string StartTemplate(bool tls = false,
                             const std::string& templates = SourceDirectory() + "/sdk/templates") {
     const std::string port = std::to_string(FreePort());
@@ -257,7 +257,7 @@ TEST_F(AdmissionClusterTest, ALeaderWithoutThePluginRefusesAndLetsTheServerBeRem
   manager.GoodCtl(Creation("web"));
 }
 
-TEST_F(AdmissionClusterTest, TheRuleDoesNotLapseWhileADockerEngineLeads) {
+TEST_F(AdmissionClusterTest, TheFailurePoliciesApplyWhileADockerEngineLeads) {
   if (const auto reason = TestCluster::NoEngines()) GTEST_SKIP() << *reason;
   TestEngine& engine = cluster_.AddEngine();
   TestNode& manager =
