@@ -1,4 +1,5 @@
-// Tests of the optional calls. A case's name begins with the name of its call.
+// Tests of the optional calls of swarm_executor.proto. A case's name begins with the name of its
+// call.
 #include "base/strings.h"
 #include "program_fixture.h"
 

@@ -1,5 +1,6 @@
-// One case for each optional field of Task, named after the field. A case runs only if the program
-// claims to support its field. Each case observes the field's effect from inside a task.
+// One case for each optional field of Task in swarm_executor.proto, named after the field. A case
+// runs only if the program claims to support its field. Each case observes the field's effect from
+// inside a task.
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/stat.h>

@@ -47,8 +47,8 @@ class RulePrinter final : public testing::EmptyTestEventListener {
   }
 };
 
-// Ensures that every failure can quote a rule, even after a case is added or the .proto file
-// changes.
+// Ensures that every failure can quote the violated part of swarm_executor.proto, even after a case
+// is added or the .proto file changes.
 void CheckEachCaseHasARule() {
   const testing::UnitTest& all = *testing::UnitTest::GetInstance();
   for (int i = 0; i < all.total_test_suite_count(); ++i) {
@@ -65,7 +65,7 @@ void SelectCases(const swarmd::executor::v1::Description& claims) {
   namespace external = swarm::executor_external;
   std::string filter = GTEST_FLAG_GET(filter);
   filter += filter.find('-') == std::string::npos ? "-" : ":";
-  // The plugin enforces the timeouts, so this case says nothing about the program.
+  // Skip this case: the plugin executor-external enforces the timeouts, not the program.
   filter += "*AnOperationThatTakesTooLongFails*";
   std::vector<std::string> unnamed;
   const auto* task = swarmd::executor::v1::Task::descriptor();

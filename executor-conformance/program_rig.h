@@ -35,8 +35,8 @@ struct Output {
   std::vector<std::string> texts() const;
 };
 
-// A file that exists only in the rig's image. A program gets that image if its Description lists
-// the field `root` as supported.
+// A file that exists only in the container image that the rig provides. A program gets that image
+// if its Description lists the field `root` as supported.
 inline constexpr const char* kImageFile = "/conformance/from-image";
 
 // Constructing the rig does not wait for the program. Call Describe for that.
@@ -65,7 +65,7 @@ class ProgramRig final : public ThreadedRig {
   Result<swarmd::executor::v1::HealthResult> CheckHealth(const std::string& task_id,
                                                          const std::string& script,
                                                          Duration timeout);
-  // These do what `swarmctl plugin ls` and `swarmctl plugin restart` do.
+  // State does what `swarmctl plugin ls` does, and Replace what `swarmctl plugin restart` does.
   swarmd::v1::Plugin State();
   Status Replace();
   // Sends the signal to the program's process group, and waits until the restarted program answers.

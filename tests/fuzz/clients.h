@@ -23,8 +23,8 @@ std::vector<std::string> EngineAnswerSeeds();
 // Indexes, manifests and configurations of images, and the lists in their archives.
 void ImageDocument(std::string_view input);
 std::vector<std::string> ImageDocumentSeeds();
-// Requests to a task's supervisor, swarm-copy's description of a path, and the files with a task's
-// usage.
+// Requests to a task's supervisor, the description of a path that the helper swarm-copy prints, and
+// the files with a task's usage.
 void SupervisorText(std::string_view input);
 std::vector<std::string> SupervisorTextSeeds();
 // An engine's answer on the connection of an exec: an HTTP header, and then frames of output.

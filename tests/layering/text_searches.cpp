@@ -23,7 +23,8 @@ const std::string kMethod = R"(\.(?:r?find|starts_with|ends_with|contains|compar
 const std::string kFunction =
     R"(\b(?:(?:Str)?Contains\w*|(?:Starts|Ends)With\w*|Consume(?:Pre|Suf)fix|regex_\w+|)"
     R"((?:Partial|Full)Match|strstr|[Hh]as|Mentions|\w*[Ss]ays)\( ?)";
-// The layout of a message may be searched: a character, or the line on which its hint begins.
+// Excludes searches for a message's layout, which are allowed: for one character, for ": ", or for
+// the line on which the hint begins.
 const std::string kNoLayout = R"((?! ?'| ?"\\nhint: "| ?": "))";
 const std::string kFixed = R"((?:"[^"]|(?:\w+::)*k[A-Z]|std::strerror))";
 // A literal with two English words in a row.

@@ -1,6 +1,6 @@
 // Runs many agents in one process. Each is the real plugin with a simulated executor, and has its
-// own key, certificate and TLS connection. The agents keep no task log, because they would share
-// one disk, unlike real nodes.
+// own key, certificate and TLS connection. The agents do not save their tasks on disk, because they
+// would share one disk, unlike real nodes.
 #pragma once
 
 #include <array>
@@ -17,7 +17,8 @@ namespace swarm::bench {
 inline constexpr std::array<std::string_view, 2> kImages = {"large:1", "large:2"};
 // An engine label of every agent. Its value says whether the benchmark will kill the agent.
 inline constexpr const char* kGroupLabel = "fate";
-// An agents process inherits the memory file with its AgentCounters as this file descriptor.
+// Each process that runs agents inherits the memory file with its AgentCounters as this file
+// descriptor.
 inline constexpr int kCountersDescriptor = 3;
 
 // Counters in memory that is shared with the benchmark's main process, so that it can follow the

@@ -22,7 +22,7 @@ namespace swarm::bench {
 namespace {
 
 constexpr const char* kManagerAddress = "127.0.0.1:4242";
-// Limited because each agent needs four file descriptors.
+// The number is limited, because each agent needs four file descriptors.
 constexpr std::int64_t kAgentsPerProcess = 2500;
 
 Result<pid_t> StartProcess(const std::vector<std::string>& command, std::vector<int> descriptors) {

@@ -1,5 +1,5 @@
 // Observers that run during a phase, each on its own thread. One watches the nodes, and the other
-// runs small services.
+// measures how long a new service with one task takes to run.
 #pragma once
 
 #include <atomic>

@@ -20,7 +20,7 @@ namespace {
 // Text that a phase prints after the common columns.
 using Remark = Result<std::string>;
 
-constexpr double kMaxSmallServiceSeconds = 1;  // seconds
+constexpr double kMaxSmallServiceSeconds = 1;
 
 std::string Fixed(double value, int digits) {
   std::string text(32, '\0');
@@ -64,6 +64,7 @@ class Phases {
  private:
   Channel& control() const { return *cluster_.control(); }
   std::int64_t agents_to_kill() const { return plan_.agents / 10; }
+  // Until the phase ends, keeps creating services with one task, and times how soon they run.
   void BeginSmallServices() { small_services_.emplace(cluster_.control(), plan_.limit); }
 
   Status Until(const std::string& what, const std::function<Result<bool>()>& done) {

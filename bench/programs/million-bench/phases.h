@@ -27,8 +27,9 @@ struct Plan {
 // The manager's costs per task, by names such as "create, microseconds".
 using Costs = std::map<std::string, double>;
 
-// Returns an error if a live agent was marked down, a small service took longer than a second, a
-// task was lost or a phase did not finish. `costs` gets the costs of the finished phases.
+// Returns an error if a live agent was marked down, a new service with one task took longer than a
+// second to run, a task was lost or a phase did not finish. `costs` gets the costs of the finished
+// phases.
 Status RunPhases(const Plan& plan, Costs* costs);
 
 }  // namespace swarm::bench

@@ -26,7 +26,7 @@ volatile std::sig_atomic_t terminated = 0;
 
 struct Connection {
   int requests_left = 0;
-  bool awaits_answer = false;  // waits for an answer
+  bool awaits_answer = false;
   bool answered = false;       // has its last answer, and waits for the server to close
   Clock::time_point begun;
   std::string input;
@@ -117,7 +117,7 @@ class Load {
     connection.begun = Clock::now();
     connection.awaits_answer = true;
     ++in_flight_;
-    // On a new connection, the request is sent once it is writable.
+    // On a new connection, the request is sent once the socket is writable.
     if (connection.requests_left < options_.per_connection) WriteRequest(socket, connection);
   }
 

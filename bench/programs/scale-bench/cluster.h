@@ -47,8 +47,8 @@ class Cluster {
 
   // Returns the CPU seconds until this many more tasks have started and nothing else is due.
   double SecondsUntilStarted(std::uint64_t tasks);
-  // Rebalance doubles the number of nodes, and waits until the rebalancer has no more tasks to move
-  // to the new nodes.
+  // The result of Rebalance, which doubles the number of nodes, and waits until the rebalancer has
+  // no more tasks to move to the new nodes.
   struct Moved {
     double seconds;
     std::uint64_t tasks;

@@ -21,7 +21,7 @@ bool Mentions(const Status& status, std::string_view text) {
   return status.message().find(text) != std::string::npos;
 }
 
-// Restores the code of a refusal, because etcd's proxy forwards only its text.
+// Restores the status code of an error, because etcd's gRPC proxy forwards only the text.
 Status WithOriginalCode(const Status& error) {
   static constexpr std::pair<std::string_view, Code> kRefusals[] = {
       {"etcdserver: mvcc: required revision", Code::kOutOfRange},
@@ -37,8 +37,8 @@ Status WithOriginalCode(const Status& error) {
   return error;
 }
 
-// A token becomes invalid when it expires, when its member restarts, and when users or roles
-// change.
+// A token becomes invalid when it expires, when the etcd member that issued it restarts, and when
+// users or roles change.
 bool IsAboutToken(const Status& error) {
   return error.code() == Code::kUnauthenticated || Mentions(error, "invalid auth token") ||
          Mentions(error, "user name is empty") ||
@@ -316,8 +316,8 @@ void Client::Identify() {
                  std::move(answered));
 }
 
-// A foreign etcd cluster may have other users, so its refusal says nothing about this manager's
-// etcd.
+// Handles a failed login or first read. If the endpoint is not identified yet, a refusal starts a
+// survey of all endpoints: the endpoint may belong to another etcd cluster, which has other users.
 void Client::OnRefused(std::uint64_t connection, const Status& error) {
   const Status why = Diagnose(connection, error);
   IsTransient(why) || identified_ ? FailWaiting(why) : StartSurvey();

@@ -4,8 +4,8 @@
 // client then drops its connection, which ends all other calls and watches in the same way, and
 // uses the next endpoint. Any other error is etcd's answer, with a remedy added.
 //
-// With several endpoints, a connection is used only if it leads to the etcd cluster that a Survey
-// has chosen.
+// With several endpoints, a connection is used only if it leads to the etcd cluster that has this
+// manager's log. A Survey (survey.h) finds that cluster by asking all endpoints.
 #pragma once
 
 #include <cstdint>

@@ -1,8 +1,9 @@
 // The encryption of what is stored in etcd.
 //
 // All managers share a data key. The group's record holds one copy of it for each member, encrypted
-// for a public key that the member derives from its own log key. So the data key is on no disk, and
-// a manager that was away while it changed needs no other manager to learn the new one.
+// for a public key that the member derives from its own log key (NodeInfo::log_key, the secret in
+// its key file). So the data key is on no disk, and a manager that was away while it changed needs
+// no other manager to learn the new one.
 #pragma once
 
 #include <cstdint>

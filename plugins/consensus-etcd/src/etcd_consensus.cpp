@@ -73,8 +73,8 @@ void EtcdConsensus::OnOpened(const Result<records::LocalState>& local) {
   Tick();
 }
 
-// Start completes with the first sync even if that sync has failed, so that the node takes over its
-// tasks.
+// Called after each sync, in which the replica reads the log's state from etcd. Start completes
+// with the first sync even if that sync has failed, so that the node takes over its running tasks.
 void EtcdConsensus::OnSync() {
   // No key is written before a sync has shown that the prefix holds this manager's log.
   if (replica_.synced() && !session_.started()) {
@@ -151,8 +151,8 @@ void EtcdConsensus::Review() {
   AnnounceAddressAndKey();
 }
 
-// Tries to write the leader key. The transaction's comparisons prove that this manager is a member,
-// and has the whole log and its snapshot.
+// Tries to become the leader by writing the leader key. The transaction's comparisons prove that
+// this manager is a member, and has the whole log and its snapshot.
 void EtcdConsensus::Campaign() {
   campaigning_ = true;
   replica_.Pause();
@@ -302,7 +302,8 @@ void EtcdConsensus::Tick() {
   Review();
 }
 
-// The local file lets the next start detect whether etcd has gone back in time.
+// Saves how far this manager has seen the log, so that the next start can detect whether etcd was
+// restored to an older state.
 void EtcdConsensus::SaveProgress() {
   std::string content = replica_.local().SerializeAsString();
   if (saving_ || content == saved_) return;

@@ -1,4 +1,5 @@
-// The consensus instance: it starts and stops the parts, and decides when this manager leads.
+// The consensus instance: it starts and stops the plugin's other classes, and decides when this
+// manager leads.
 #pragma once
 
 #include <atomic>

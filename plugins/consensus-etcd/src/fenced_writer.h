@@ -1,5 +1,5 @@
-// The writes of one period of leadership. Each is a transaction that compares the leader's key, so
-// none takes effect once another manager leads, however late it arrives.
+// The writes of one period of leadership. Each is a transaction that requires the leader key in
+// etcd to be unchanged, so none takes effect once another manager leads, however late it arrives.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ class FencedWriter {
                api::TxnRequest more, Written done);
   // For operations that may take effect twice or late, even after an error.
   void Write(api::TxnRequest txn, Written done);
-  // Writes `data` in pieces below `name`, and returns the blob that names them.
+  // Writes `data` in pieces below `name`, and passes `done` a Blob that refers to the pieces.
   void WritePieces(const std::string& name, std::string data,
                    Function<void(Result<records::Blob>)> done);
   // Implements Consensus::ConfirmLeadership. Requests that arrive during a read share the next

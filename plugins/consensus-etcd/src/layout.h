@@ -1,5 +1,6 @@
-// The keys of one cluster in etcd. Their order matters, because it lets one range cover what is
-// read or watched together.
+// The keys of one cluster in etcd. Their order lets one range cover the keys that are read or
+// watched together. Blob, Batch, Position and the other types are messages of the namespace
+// `records`.
 //
 //   blob/log/LAST/ID/N    pieces of a large batch
 //   blob/snapshot/ID/N    pieces of a snapshot

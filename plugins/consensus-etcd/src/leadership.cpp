@@ -58,8 +58,8 @@ void Leadership::Close() {
   }
 }
 
-// Waits for the pending batch too, because a follower can show it to clients before etcd's answer
-// to the write arrives here.
+// Confirms the leadership, and also waits for the batch that is being written. A follower can show
+// that batch to clients before etcd's answer to the write arrives here.
 void Leadership::Confirm(Function<void(Status)> done) {
   const std::uint64_t needed = batches_ended_ + (batch_.proposals.empty() ? 0 : 1);
   writer_.Confirm([this, needed, done = std::move(done)](const Status& outcome) mutable {
@@ -91,7 +91,7 @@ void Leadership::WriteGroup() {
                       group_ = {group, *revision};
                       sealer_->UseKey(group.key());
                       parts_.replica.SetGroup(group);
-                      // Sync again, because a pending read may still return the former group.
+                      // Read the state again: a pending read may still return the former group.
                       parts_.replica.Sync();
                     }
                     growing_.reset();

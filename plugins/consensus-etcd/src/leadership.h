@@ -34,8 +34,8 @@ class Leadership {
     Metrics& metrics;
   };
 
-  // `position` is the value that the election has written together with the leader key. `lost` must
-  // call Close, and must not destroy this object yet.
+  // `position` is the record of the log's end, which the election wrote together with the leader
+  // key. `lost` must call Close, and must not destroy this object yet.
   Leadership(const Parts& parts, const Stored<records::Position>& position,
              Function<void()> group_changed, Function<void(Status)> lost);
 

@@ -19,7 +19,7 @@ class MemberView {
  public:
   MemberView(const Clock& clock, Metrics& metrics);
 
-  // The times in `members` are filled in here.
+  // The caller need not set Member::unreachable_ms, because Members() computes it.
   void Set(std::vector<Member> members, Status availability);
 
   std::vector<Member> Members() const;

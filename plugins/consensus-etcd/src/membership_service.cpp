@@ -103,8 +103,8 @@ void MembershipService::OnJoin(const CallContext& call, v1::JoinSharedLogRequest
   Probe(node_id, address, std::move(admit));
 }
 
-// Refuses a manager that cannot be reached, because it could still win an election and would lead
-// nobody.
+// Calls the joining manager at its advertised address, and refuses it if it cannot be reached. Such
+// a manager could win an election through etcd, but no node could reach it as the leader.
 void MembershipService::Probe(const std::string& node_id, const std::string& address,
                               Function<void(Status)> done) {
   const auto refusal = [address](const std::string& why) {
@@ -156,8 +156,8 @@ void MembershipService::Admit(const std::string& node_id, v1::JoinSharedLogReque
     const bool changed = !known || new_key || member.address() != request.address();
     member.set_address(request.address());
     if (new_key) member.set_public_key(request.public_key());
-    // Rotate, because the member's former log key opens the data key and may have been on a disk
-    // unencrypted.
+    // Replace the data key, which encrypts the log. The member's former key decrypts it, and may
+    // have been on a disk unencrypted.
     if (known && new_key) RotateKey(group, last_index, true, *context_.random);
     return changed;
   };

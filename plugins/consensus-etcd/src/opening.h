@@ -1,5 +1,6 @@
 // How a manager gets its place in a log: it continues its log, creates a log, joins one, or forces
-// the other members out. Each way ends by writing the local file.
+// the other members out. Each way ends by writing the file that records this manager's place in the
+// log (local_file.h).
 #pragma once
 
 #include <memory>

@@ -63,11 +63,11 @@ struct Options {
   std::uint64_t snapshot_interval = 10'000;  // 0: never
   std::uint64_t entries_kept = 500;
   bool compact = true;
-  // False below configuration version 3. Earlier releases created a cluster even if the etcd user
-  // could not compact.
+  // True if swarmd's YAML file has `version: 3` or later. Earlier releases created a cluster even
+  // if the etcd user could not compact.
   bool creator_must_compact = false;
-  // False below configuration version 3. Earlier releases created a cluster at any endpoint that
-  // answered.
+  // True if swarmd's YAML file has `version: 3` or later. Earlier releases created a cluster at any
+  // endpoint that answered.
   bool creator_needs_majority = false;
 };
 

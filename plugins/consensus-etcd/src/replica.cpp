@@ -25,7 +25,8 @@ void Replica::Start(ReplicatedState& store, records::LocalState local) {
 
 void Replica::Sync() {
   Pause();
-  // Check the answer against `local_` as it is now, because a leader advances it during the read.
+  // Check the answer against `local_` as it is now, because a leader's own writes advance `local_`
+  // during the read.
   reader_.ReadState(
       [this, seen = local_](Result<State> state) { OnState(std::move(state), seen); });
 }

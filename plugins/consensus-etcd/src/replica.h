@@ -1,8 +1,9 @@
 // Keeps this manager's store and its view of the group up to date with etcd.
 //
-// A sync reads the state, loads what the store lacks, and watches from that revision on. The watch
-// delivers ordinary batches. Any other event, and the end of the watch, starts another sync. A
-// timer does so too, in case the watch stalls.
+// A sync reads the keys that describe the log (state.h), loads the entries that the store lacks,
+// and watches from that revision on. The watch delivers new batches of entries, unless they were
+// split into pieces. Any other event, and the end of the watch, starts another sync. A timer does
+// so too, in case the watch stalls.
 #pragma once
 
 #include <cstdint>

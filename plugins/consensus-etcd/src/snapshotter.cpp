@@ -70,7 +70,8 @@ void Snapshotter::Upload(std::string sealed) {
       kSnapshotBlobs + Sortable(next_.position().term()) + Sortable(++attempts_);
   next_.set_size(sealed.size());
   const std::string blobs = context_.layout.blobs();
-  // First delete the pieces of failed attempts. "0" is the character after "/".
+  // First delete the pieces of failed attempts. "0" is the character after "/", so the range begins
+  // just after the pieces of the last complete snapshot.
   api::TxnRequest txn;
   AddDelete(txn, blobs + (last_.exists() ? last_.value.blob().name() + "0" : kSnapshotBlobs),
             blobs + name);

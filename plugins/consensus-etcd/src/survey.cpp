@@ -90,7 +90,8 @@ void Survey::ReportIfForeign(const Endpoint& endpoint) {
               "and add it again with `etcdctl member remove` and `etcdctl member add`");
 }
 
-// A log that was restored from a backup counts too, so that the manager can report what to do.
+// Another log of the same cluster, begun from a backup, counts too, so that the manager can report
+// what to do.
 bool Survey::HasLog(const Endpoint& endpoint) const {
   const records::SealedGroup& group = endpoint.state.group.value;
   return (!wanted_.log_id.empty() && group.log_id() == wanted_.log_id) ||

@@ -35,8 +35,8 @@ INSTANTIATE_TEST_SUITE_P(Etcd, ConsensusGroupSuite,
 
 }  // namespace swarm::conformance
 
-// Two cases break the manager's own disk, which does not hold this log. The tests of a full quota
-// and of lost answers stand in for them.
+// Skips two cases that break the manager's own disk, because that disk does not hold this log.
+// group_test.cpp tests a full quota and lost answers instead.
 int main(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
   const std::string filter = GTEST_FLAG_GET(filter);

@@ -48,9 +48,9 @@ class GroupRig final : public conformance::ConsensusGroup {
   // an earlier OpenEpoch or Commit.
   void OpenEpoch(std::size_t at);
   std::string Propose(std::size_t at, std::size_t size = 0);
-  // Waits for a leader, and lets it commit that many names, one after the other.
+  // Waits for a leader, and lets it commit `count` proposals, one after the other.
   void Commit(std::size_t count, std::size_t size = 0);
-  // Waits until that manager has exactly the names that Commit has committed.
+  // Waits until that manager has applied exactly the proposals that Commit has committed.
   bool CatchesUp(std::size_t at);
   // Runs what can run in real time, without any virtual time passing.
   void Poll();

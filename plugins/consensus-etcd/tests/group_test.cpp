@@ -196,7 +196,7 @@ TEST_F(EtcdGroupTest, SpaceIsBoundedAndALateFollowerLoadsTheSnapshot) {
   ASSERT_TRUE(rig_.CatchesUp(1));
   rig_.CutOff(1);
   rig_.Commit(100, 10'000);
-  // That is 25 entries of two pieces each, and one snapshot of all names.
+  // The bound allows for 25 entries of 10 kB, and one snapshot of all committed entries.
   const auto bounded = [&] {
     std::size_t bytes = 0;
     for (const auto& [key, value] : rig_.Dump()) bytes += value.size();
@@ -406,7 +406,7 @@ TEST(EtcdQuotaTest, AFullQuotaRefusesChangesUntilThereIsRoom) {
   EXPECT_THAT(state.refusals()[0].why.message(), HasSubstr("etcdctl alarm disarm"));
   std::optional<Status> confirmed;
   rig.member(0).ConfirmLeadership([&](Status status) { confirmed = std::move(status); });
-  EXPECT_TRUE(rig.RunUntil([&] { return confirmed == Status::Ok(); })) << "reads go on";
+  EXPECT_TRUE(rig.RunUntil([&] { return confirmed == Status::Ok(); })) << "reads must still work";
 
   // Follow the steps in the error's hint.
   api::RangeRequest any;

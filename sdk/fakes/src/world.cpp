@@ -40,7 +40,7 @@ class World::Runner {
   void OnEvent(const Event& event) {
     if (event.change == Change::kRemove) return;
     if (event.task) return Advance(event.task);
-    // A commit is not filtered, so it may have events of other tables.
+    // Skip the events of other tables. A watch delivers whole commits, so such events may occur.
     if (event.table != Table::kNode) return;
     // A node that is up again continues its tasks.
     const auto& node = static_cast<const pb::Node&>(*event.object);

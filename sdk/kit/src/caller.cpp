@@ -65,7 +65,8 @@ Caller NamedCaller(const Metadata& metadata) {
   return caller;
 }
 
-// A manager forwards a call from its socket as its own, and names "@" as the origin.
+// Returns whether a forwarded call came from another manager's control socket. That manager
+// forwards such a call as its own, and names "@" as the origin.
 bool ComesFromSocket(const Metadata& metadata) {
   const auto origin = metadata.find("redirect");
   return origin != metadata.end() && origin->second == "@" && !metadata.contains("forwarded_cert");

@@ -12,8 +12,10 @@ using std::chrono::seconds;
 constexpr char kPingMethod[] = "/swarm.sdk.Keepalive/Ping";
 constexpr Duration kPingInterval = seconds(20);
 constexpr Duration kPingTimeout = seconds(10);
+// The timeout of a ping to a manager whose machine is suspected to be down.
 constexpr Duration kSuspectTimeout = seconds(1);
-// The timeout grows, so that a manager to which all nodes connect at once gets time to answer.
+// The timeout of a stream's first ping. It grows with each failure, so that a manager to which all
+// nodes connect at once gets time to answer.
 constexpr Backoff kConnectTimeout(seconds(1), kPingTimeout);
 
 }  // namespace

@@ -29,8 +29,8 @@ void Reconciler::RunSoon() {
   if (!queue_.empty() && !std::exchange(posted_, true)) context_.loop().Post([this] { Run(); });
 }
 
-// The count is fixed first, so that calls that finish immediately cannot monopolise the shared
-// loop.
+// Handles only the keys that are queued already, so that calls that finish immediately cannot
+// monopolise the shared loop.
 void Reconciler::Run() {
   posted_ = false;
   for (auto count = std::min(queue_.size(), options_.max_running - running_); count > 0; --count) {

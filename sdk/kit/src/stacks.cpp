@@ -43,8 +43,9 @@ std::vector<std::string> FieldValues(const std::string& message, int number) {
   return values;
 }
 
-// Reads a swarmd.v1.ListReleasesResponse by its field numbers, which never change. Its generated
-// class would tie the plugin to one release, because the ABI number does not cover that class.
+// Returns the dependencies between services that a swarmd.v1.ListReleasesResponse lists. The
+// message is read by its field numbers, which never change. Its generated class would tie the
+// plugin to one version of swarmd, because the ABI number does not cover that class.
 Dependencies DependenciesIn(const Payload& releases) {
   constexpr int kReleases = 1, kMigrationNeeds = 16, kKey = 1, kValue = 2, kNames = 1;
   Dependencies dependencies;

@@ -17,8 +17,8 @@ using namespace swarm;
 
 constexpr kit::Records<Expiry> kExpiries({.kind = "example.expiry", .prefix = "example.expiry."});
 
-// Reads the expiry again inside the transaction, because a user may have changed it in the
-// meantime.
+// Removes the stack's expiry record if it is due. Reads the record again inside the transaction,
+// because a user may have changed it in the meantime.
 Status ForgetIfDue(Transaction& tx, const std::string& stack, WallTime now) {
   const auto expiry = kExpiries.Get(tx, stack);
   if (!expiry || now < ToWallTime(expiry->ends_at())) return Status::Ok();

@@ -1,7 +1,8 @@
 // A filter that keeps the tasks of different teams on different nodes, and a ranking that prefers
 // nodes with much free memory.
 //
-// The scheduler calls both very often, on its own loop, so they decide from their arguments alone.
+// The scheduler calls the filter and the ranking very often, on its own loop, so they decide from
+// their arguments alone.
 // To make them your own, replace TeamJudge and MostMemory::CostOf.
 #include <swarm/placement.h>
 #include <swarm/plugin.h>

@@ -1,5 +1,5 @@
-// Grants with real programs: from another network namespace, through a follower, and while a Docker
-// Engine leads.
+// Tests grants, which are client certificates with a role, with real programs: from another network
+// namespace, through a follower, and while a Docker Engine leads.
 #include <gmock/gmock.h>
 
 #include <filesystem>

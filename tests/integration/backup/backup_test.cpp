@@ -89,8 +89,8 @@ TEST_F(BackupTest, ANewMachineContinuesTheClusterAndWorkersKeepTheirTasks) {
   EXPECT_EQ(Objects(manager), before);
   EXPECT_THAT(manager.GoodCtl({"audit"}), HasSubstr("RestoreBackup"));
 
-  // The option may stay in the unit file. It must not discard later changes, even if the backup
-  // file is newer.
+  // --restore may stay in a systemd unit file. It must not discard later changes, even if the
+  // backup file is newer.
   manager.GoodCtl({"cluster", "backup", file_});
   manager.GoodCtl(
       {"service", "create", "--name", "after", "--image", "none", "--args", "sleep,600", "--wait"});

@@ -265,7 +265,7 @@ TEST_F(DamagedStateTest, AManagerWithoutItsLogBeginsNoNewCluster) {
       {snapshots},
       {log_, snapshots},
       {state_ + "/raft", state_ + "/state.json"},
-      // Earlier releases wrote no marker.
+      // Earlier releases did not write has-raft-log.
       {state_ + "/raft", state_ + "/certificates/has-raft-log"},
       {state_ + "/raft"}};
   std::string reason;

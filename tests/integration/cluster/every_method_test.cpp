@@ -106,7 +106,8 @@ class EveryMethodTest : public testing::Test {
   std::map<std::string, std::shared_ptr<Channel>> channels_;
 };
 
-// The other tests call through the socket, so they would miss a method that the socket lacks.
+// The other tests call through the control socket, so they miss the leader's methods that only
+// remote callers have.
 TEST(MethodsWithoutSocketTest, AreNoStreamsAndTheirReadsAreConfirmed) {
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
     if (method.remote != rpc::Answer::LEADER || method.local == rpc::Answer::LEADER) continue;

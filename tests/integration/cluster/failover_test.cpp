@@ -143,6 +143,7 @@ class FailoverTest : public testing::Test {
     for (const char* name : {"m1", "m2", "m3"}) {
       if (!cluster_.StartNode(name)) return false;
     }
+    // With Raft, also wait until all managers use the configured election timeout.
     const auto fast = [](const Member* member) { return Logs(*member, "timing=fast"); };
     return cluster_.AwaitManagers(3) &&
            (consensus != kSlowElectionRaft || std::ranges::all_of(cluster_.members(), fast));

@@ -1,5 +1,5 @@
 // Tests the membership commands that a user runs on the local node. No command is retried, because
-// each command promises that the node is settled when it returns.
+// each command promises that the node is ready for the next command when it returns.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>

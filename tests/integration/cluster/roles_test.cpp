@@ -117,7 +117,8 @@ TEST_F(RolesTest, AnyManagerIsDemotedAndPromotedWhileItsTasksRunOn) {
 }
 
 TEST_F(RolesTest, AWorkerBecomesAManagerWhileItsTasksRunOn) {
-  // Agents are not told of the new manager, so m1 must find that manager by itself.
+  // With this setting, the dispatcher does not tell agents of the new manager. So m1, once it is
+  // demoted, must find that manager by itself.
   group_.defaults().plugins.emplace_back("dispatcher: {use: dispatcher, manager_poll: 1h}");
   ASSERT_TRUE(group_.StartNode("m1")) << group_.Logs();
   cleanup_manager_ = "m1";

@@ -31,7 +31,7 @@ class ThreeManagersTest : public testing::Test {
     return cluster_.node(at).Ctl(
         {"service", "create", "--name", name, "--image", "any", "--replicas", "0"});
   }
-  // Returns the leader as the manager `at` sees it, or -1 if there is no leader.
+  // Returns the leader as the manager with the index `at` sees it, or -1 if there is no leader.
   int Leader(int at) {
     std::istringstream lines(cluster_.node(at).Ctl({"node", "ls"}).out);
     for (std::string line; std::getline(lines, line);) {

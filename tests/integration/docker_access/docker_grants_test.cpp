@@ -1,4 +1,5 @@
-// Tests the stock docker client with grants, and with certificates signed by dockerapi's `tls_ca`.
+// Tests the stock docker client with the client certificates of `swarmctl access grant`, and with
+// certificates signed by dockerapi's `tls_ca`.
 #include <filesystem>
 #include <memory>
 #include <string>

@@ -1,4 +1,5 @@
-// Tests every route of Docker's API with every role, for the grant's own stack and for another.
+// Tests every route of Docker's API with every role, for the stack that the caller's grant
+// (`swarmctl access grant`) covers and for another stack.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -164,7 +165,8 @@ class DockerRoutesTest : public GrantRig {
         }
         EXPECT_THAT(answer.body, Not(HasSubstr("SWMTKN")));
         if (!allowed) {
-          // `docker inspect` goes on to other kinds of objects only after 404.
+          // An image is refused with 404, because only then does `docker inspect` try other kinds
+          // of objects.
           EXPECT_EQ(answer.status, route->pattern == "/images/{}/json" ? 404 : 403) << answer.body;
           EXPECT_THAT(answer.body, HasSubstr("needs the role"));
         } else if (collection == "volumes" && names_object) {

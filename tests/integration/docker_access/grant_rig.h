@@ -1,4 +1,5 @@
-// A manager that serves Docker's API to the holders of grants.
+// A manager that serves Docker's API to the holders of grants, which are client certificates with a
+// role.
 #pragma once
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// Tools that people have around Docker Swarm, as Debian ships them, against our manager.
+// Tests Debian's versions of tools that are often used with Docker Swarm, against our manager.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

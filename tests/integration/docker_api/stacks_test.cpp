@@ -181,7 +181,8 @@ TEST_F(StacksTest, AStackIsChangedScaledAndRemoved) {
   EXPECT_THAT(changed, HasSubstr("service shop_db updated"));
   write("third", "3");
   EXPECT_THAT(manager_.GoodCtl(deploy + Words{"--wait"}), Not(HasSubstr("removed")));
-  // Quick updates can share a release, but each deployment that undoes an update makes its own.
+  // Make new releases until the oldest secret is no longer kept. Quick updates can share a release,
+  // so undo each update by a deployment, which always makes its own release.
   bool removed = false;
   for (int i = 0; i < 10 && !removed; ++i) {
     manager_.GoodCtl({"service", "update", "shop_web", "--label-add", "n=" + std::to_string(i)});

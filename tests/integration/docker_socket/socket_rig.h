@@ -1,4 +1,5 @@
-// Nodes with `version: 2` that run containers, and an image for them.
+// Options for nodes that run containers and have `version: 2` in their YAML file, and an image for
+// those containers.
 #pragma once
 
 #include <gtest/gtest.h>

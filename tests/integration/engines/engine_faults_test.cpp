@@ -1,4 +1,5 @@
-// Tests the faults of engines that were added by address, and how each fault is reported.
+// Tests the faults of Docker Engines that became nodes through `swarmctl engine add`, and how each
+// fault is reported.
 #include <gtest/gtest.h>
 
 #include <array>

@@ -63,7 +63,8 @@ class EtcdSetupsTest : public testing::Test {
   static std::string Keys(const EtcdServers& etcd, int member = 0) {
     return Good(etcd.Ctl({"get", "--prefix", "--keys-only", "/"}, member));
   }
-  // A lease lasts three seconds, so the leader's key gets older only if its lease is renewed.
+  // Returns whether the leader's key stays unchanged for five seconds. A lease lasts three seconds,
+  // so that shows that the lease is renewed.
   static bool KeepsItsLease(const EtcdServers& etcd, const Words& login = {}) {
     std::string key;
     auto since = std::chrono::steady_clock::now();

@@ -14,8 +14,8 @@ struct ComparisonRow {
   std::string name;    // of the service
   std::string keys;    // Compose keys, as the inside of a YAML flow mapping
   std::string script;  // runs in the container, which then keeps running
-  // A regular expression for the output of both scripts, or for the task's error. If it is empty,
-  // the output must equal that on the engine.
+  // A regular expression for the output of `script` and `outside`, or for the task's error. If it
+  // is empty, the output must equal that on the engine.
   std::string expected;
   // Runs on the machine after `script`. It has `docker`, and the container's ID in $C.
   std::string outside{};

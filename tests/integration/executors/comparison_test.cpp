@@ -63,7 +63,8 @@ class ComparedNode {
     if (options.engine) {
       environment_["DOCKER_HOST"] = node_->engine().address();
     } else {
-      // An engine makes its folder a shared mount too. Under systemd, every mount is shared.
+      // Make the executor's folder a shared mount, as an engine does with its folder. Under
+      // systemd, every mount is shared already.
       disk_.emplace(state_, "64m");
       EXPECT_EQ(mount("", state_.c_str(), "", MS_SHARED, ""), 0);
     }

@@ -127,7 +127,8 @@ TEST_F(DockerDiskFullTest, TasksAreRejectedWithTheReasonUntilThereIsSpace) {
   const auto containers = RunningContainers(node_->engine(), "web");
   disk_->Fill();
   ASSERT_EQ(node_->Ctl({"service", "update", "web", "--replicas", "5"}).code, 0);
-  // One listing has both state and error: a task may leave the history between two calls.
+  // Read the state and the error from one listing, because a task may leave the history between two
+  // calls.
   std::string error;
   const auto rejected = [&] {
     // Fill the disk again, because the engine frees space after each failed creation.

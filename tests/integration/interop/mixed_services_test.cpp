@@ -148,7 +148,7 @@ TEST_F(MixedServicesTest, JobsRunToTheirEnd) {
   EXPECT_THAT(Docker("service ls").out, HasSubstr("(2/2 completed)"));
 }
 
-// Our node cannot join overlay networks, which every stack file asks for.
+// In this test our node has no network plugin, so it cannot join overlay networks.
 TEST_F(MixedServicesTest, AGlobalServiceDoesNotWaitForNodesThatCannotJoinItsNetwork) {
   Good("network create --driver overlay wide");
   Create("everywhere", "--mode global --network wide");
@@ -173,7 +173,8 @@ TEST_F(MixedServicesTest, AConfigFromNetworkUsesOurNodesLocalConfiguration) {
   EXPECT_THAT(ExecOnOurNode("placed", "ip addr"), HasSubstr("10.62.130."));
 }
 
-// This must hold even if the client polls between two tasks, and only the ports differ.
+// Docker's client must wait for the last task, even if it polls between the updates of two tasks,
+// and even if only the ports have changed.
 TEST_F(MixedServicesTest, AnUpdateHasConvergedWhenItsLastTaskHas) {
   Create("slow", std::string(kOnTheirs) + "--replicas 2 --update-delay 2s");
   const auto before = RunningTaskIds("slow");

@@ -1,5 +1,6 @@
-// Tests what applications that were written for Compose expect of networks, with version 3 of the
-// defaults.
+// Tests what applications that were written for Compose expect of networks, in a cluster with
+// defaults 3. The tasks run `probe_`, a test server that answers with $NODE and the client's
+// address.
 #include <gmock/gmock.h>
 
 #include <string>

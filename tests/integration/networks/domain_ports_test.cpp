@@ -1,4 +1,5 @@
-// The internal ports through which the proxies reach services with a domain.
+// Tests the internal ports through which each node's HAProxy reaches the services that have a
+// domain (the label swarm.domain).
 #include <gmock/gmock.h>
 
 #include <regex>

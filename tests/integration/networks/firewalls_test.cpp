@@ -93,8 +93,8 @@ class FirewallsTest : public ::testing::Test {
     firewalld2_ = !Shell("firewall-cmd --version").starts_with("1.");
   }
 
-  // Waits until network-probe's answer from host:port begins with `start`. The default protocol is
-  // UDP, because a dropped packet times out sooner than with TCP.
+  // Asks host:port with the test client network-probe, until the answer begins with `start`. The
+  // default protocol is UDP, because a dropped packet times out sooner than with TCP.
   testing::AssertionResult AnswerStartsWith(const Words& from, const std::string& host,
                                             const std::string& port, const std::string& start,
                                             const std::string& transport = "udp4") const {
@@ -220,7 +220,7 @@ TEST_F(FirewallsTest, FirewalldWithIptables) {
   ExpectNothingStaysAfter(SIGTERM);
 }
 
-// Debian 12 has firewalld 1, so add the chain by which the node recognises version 2.
+// Debian 12 has firewalld 1, so add the chain by which the node recognises firewalld 2.
 TEST_F(FirewallsTest, Firewalld2IsToldOfTheInterface) {
   ASSERT_NO_FATAL_FAILURE(StartFirewalld("nftables"));
   if (!firewalld2_) Shell("nft add chain inet firewalld filter_FORWARD_POLICIES");

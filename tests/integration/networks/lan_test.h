@@ -1,5 +1,5 @@
 // Three machines on a LAN. Nodes take the first two, in the order in which they are added, and the
-// third is a client.
+// third is a client. `probe_` is a script that tests run as a server or as a client.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -217,7 +217,7 @@ TEST_F(MixedNetworksTest, OurNodesUseTheDataPortOfADockerSwarm) {
   Docker({"network", "create", "--driver", "overlay", "--subnet", "10.9.0.0/24", "back"});
   ServeEverywhere({});
   ExpectAllPairs();
-  // Processes would outlive their nodes.
+  // Remove the services on our nodes, because their processes would outlive the nodes.
   Docker({"service", "rm", Service(0), Service(1)});
   for (const int node : {0, 1}) {
     EXPECT_TRUE(Eventually([&] { return Shell(InItsTask(cluster_.node(node)), "echo").empty(); }));

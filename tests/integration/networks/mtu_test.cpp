@@ -25,7 +25,7 @@ class MtuTest : public TwoNodesTest {
 };
 
 TEST_F(MtuTest, RunningTasksAdaptToTheInterfaceMtuAndToSilentDrops) {
-  // The other node cannot learn this MTU from its own routes.
+  // Lower the MTU on n1 only, so that n0 cannot learn it from its own routes.
   Shell(On(1), "ip link set eth0 mtu 1400");
   ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
   // Unlike a real interface, a veth accepts four bytes more than its MTU, for a VLAN tag.

@@ -1,4 +1,6 @@
 // Overlay networks between nodes of ours: tasks are processes in network namespaces of their own.
+// They run `probe_` (tests/support/network-probe), which answers with $NODE and the client's
+// address.
 #include <gmock/gmock.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

@@ -1,5 +1,6 @@
 // Tests that a manager, a worker and a node outside any cluster each serve Docker's clients from
-// their own engine. They have `version: 2`, so the engine is named only in their executor.
+// their own engine. Their YAML files have `version: 2`, so only the executor's settings need to
+// name the engine.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

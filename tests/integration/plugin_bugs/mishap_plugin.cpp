@@ -208,7 +208,7 @@ Result<std::unique_ptr<Instance>> CreateCheck(InstanceContext& /*host*/) {
 
 constexpr UnitDescriptor kUnits[] = {
 #ifdef MISHAP_IS_ESSENTIAL
-    // The host has no proxy for this role, so it cannot isolate the plugin.
+    // The host has no wrapper for this role, so it cannot isolate the plugin.
     {"swarmd.essential/1", Scope::kNode, "", "", &CreateCheck},
 #endif
     {"component/1", Scope::kLeader, "store/1", "", &CreateComponent},

@@ -1,5 +1,5 @@
-// Tests the label-driven components in a real manager, with a metrics server that the test
-// controls.
+// Tests schedules, rebalancer and autoscaler, which service labels control, in a real manager, with
+// a metrics server that the test controls.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 // Sets up a swarm as Docker's tutorial does, with the stock client. No command is retried, because
-// each command promises that the node is settled when it returns.
+// each command promises that the node is ready for the next command when it returns.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The mounts of a Compose project in real containers: deployed on a node, from a folder that the
-// node does not see, and by a deployer.
+// node does not see, and by a client that has only the role deployer.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

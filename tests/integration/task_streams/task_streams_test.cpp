@@ -319,8 +319,8 @@ TEST_F(TaskStreamsTest, StalledStreamsDelayNoHeartbeat) {
     return std::exchange(moved, now) == now;
   }));
 
-  // Use this node as a timer: if the stall had stopped the other node's heartbeats, the manager
-  // would mark that node down earlier than this node.
+  // Use the node "silent" as a timer: if the stall had stopped the heartbeats of "worker", the
+  // manager would mark "worker" down before "silent".
   ASSERT_TRUE(cluster_.StartNode("silent", "worker"));
   ASSERT_TRUE(NodeIs(*manager_, "silent", "READY"));
   cluster_["silent"].Kill();

@@ -100,7 +100,7 @@ class ServiceStatesTest : public testing::Test {
     const bool job = page["mode"] == "job";
     const std::string metrics = Fetch("http://" + metrics_address_ + "/metrics");
     const std::string label = "{service=\"" + one.name + "\"} ";
-    // In top, the cell Replicas comes before the usage, and the cell Problem after it.
+    // A row of `swarmctl top` has the replicas, then the usage, and ends with the problem.
     const std::string row = RestOfLine(manager.Ctl({"top"}).out, one.name + " ");
     const bool agrees = row.find(" " + one.tasks + " ") != std::string::npos &&
                         base::Trim(row).ends_with(one.reason) &&

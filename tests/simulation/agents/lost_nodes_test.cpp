@@ -42,6 +42,7 @@ class LostNodesTest : public testing::TestWithParam<int>, public Fixture {
     Write([&](Transaction& tx) { return tx.Create(std::make_shared<pb::Service>(service)); });
     sim.RunFor(20s + sim.random().Between(0s, 5s));
   }
+  // Returns the IDs of the matching tasks that are meant to run.
   std::set<std::string> Wanted(const By& by = By::All()) {
     std::set<std::string> out;
     (void)store.Read()->FindTasks(by, [&out](const TaskPtr& task) {

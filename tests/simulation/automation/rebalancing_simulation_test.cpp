@@ -97,7 +97,7 @@ TEST(RebalancingTest, ANodeThatCameBackGetsItsShareOfTasks) {
   world.EditNode("b", [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::DOWN); });
   ASSERT_TRUE(world.Until([&] { return world.Counts() == Counts{{"a", 4}}; }));
   world.EditNode("b", [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::READY); });
-  EXPECT_FALSE(world.Until([&] { return world.Counts().contains("b"); }, 29s)) << "too early";
+  EXPECT_FALSE(world.Until([&] { return world.Counts().contains("b"); }, 29s)) << "a node must be up for 30 s first";
   EXPECT_TRUE(world.Until([&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}}; }, 5min));
 }
 
@@ -128,7 +128,7 @@ TEST(RebalancingTest, TheLabelRebalanceFalsePreventsMoves) {
   EXPECT_EQ(world.Counts(), (Counts{{"a", 4}}));
 }
 
-// For example, the image may be unable to run on that node.
+// Every task fails on the new node, as if the image could not run there.
 TEST(RebalancingTest, ANodeThatFailsIsLeftAlone) {
   RebalancingWorld world;
   world.AddNodes({"a"});

@@ -70,7 +70,7 @@ TEST(ScheduledJobsTest, AServiceIsRestartedTaskByTask) {
         return false;
       },
       3h + 30min);
-  EXPECT_EQ(seen.size(), 8u) << "two, and two after each of three restarts";
+  EXPECT_EQ(seen.size(), 8u) << "two tasks at first, and two more for each of three restarts";
   EXPECT_EQ(least, 1u);
 }
 

@@ -1,5 +1,5 @@
-// Objects beyond the limits do no harm if they are stored already. An earlier release or a Docker
-// Engine may have accepted them, so these tests bypass the control API.
+// Tests that stored objects do no harm if they exceed the control API's limits. An earlier release
+// or a Docker Engine may have accepted them, so these tests bypass the control API.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -77,8 +77,8 @@ class StoredExtremesTest : public testing::Test {
     cluster_.reset();
   }
 
-  // Tries each extreme of `type`, alone and in combinations. `store` writes an object with the
-  // given extremes, and returns its size.
+  // Tries each extreme value of each field of `type`, alone and in combinations. `store` writes an
+  // object with the given extremes, and returns its size.
   void Walk(const google::protobuf::Descriptor& type,
             const std::function<std::size_t(const std::vector<Extreme>&)>& store) {
     std::vector<Extreme> all = ExtremesOf(type, kNearlyAnEntry);

@@ -214,7 +214,8 @@ class History {
         [done = std::move(done)](const Result<Payload>& reply) mutable { done(reply.status()); });
   }
 
-  // `valid` is true if nothing is wrong with the request itself.
+  // Sends a request to create or join a cluster. `valid` is true if nothing is wrong with the
+  // request itself.
   template <class Request>
   void Enter(const std::string& method, Request request, bool valid) {
     const bool alone = promise_ == Promise::kOutside && pending_requests_.empty();

@@ -1,5 +1,5 @@
-// Runs the scenario of recovery.h with many seeds. SWARM_SEED=N replays one seed, SWARM_RUNS=N runs
-// N seeds, and SWARM_SOAK=1 runs thousands.
+// Tests that three managers recover from random faults (recovery.h), with many seeds. SWARM_SEED=N
+// replays one seed, SWARM_RUNS=N runs N seeds, and SWARM_SOAK=1 runs thousands.
 #include <gtest/gtest.h>
 
 #include <cstdlib>

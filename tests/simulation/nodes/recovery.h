@@ -1,8 +1,8 @@
 // One seeded run of a cluster of three managers whose configurations still have the settings for
 // their first start. Power, network, disks and clocks fail in any order. Then the faults end, and
 // every node must answer again without help, with all acknowledged writes. In every second run,
-// managers are demoted and promoted meanwhile. In the other runs months pass. The two are kept
-// apart, because a demoted node could not renew an expired certificate by itself.
+// managers are demoted and promoted meanwhile. In the other runs months pass. Role changes and long
+// absences are kept apart, because a demoted node could not renew an expired certificate by itself.
 #pragma once
 
 #include <array>

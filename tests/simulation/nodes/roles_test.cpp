@@ -232,7 +232,8 @@ TEST_P(RolesSimulationTest, SafeModeDeclaresNoNodeDownAndLetsNoneBeDeclaredDown)
   const auto stays_up = [&](int at) {
     return !Eventually([&] { return Listed(at).status().state() == pb::NodeStatus::DOWN; });
   };
-  // A leader that is not in safe mode would move the tasks of a node without an agent.
+  // m3 must start its agent despite safe mode. Otherwise the leader, which is not in safe mode,
+  // would mark m3 down and move its tasks.
   restart(kM3, true);
   EXPECT_TRUE(stays_up(kM3)) << nodes_.log(kM3);
   EXPECT_THAT(nodes_.log(kM3), HasSubstr("the leader is not in safe mode"));

@@ -36,8 +36,8 @@ class RowHosts {
   std::map<std::string, RowHost> hosts;  // by hostname
   std::set<int> committed;
   int starts = 0;
-  int second_writers = 0;       // concurrent writers on one copy
-  int diverging_writers = 0;    // concurrent writers on two copies
+  int second_writers = 0;       // concurrent writers on one machine
+  int diverging_writers = 0;    // concurrent writers on different machines
   int starts_without_rows = 0;  // containers that started without the committed rows
 };
 

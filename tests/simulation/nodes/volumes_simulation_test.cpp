@@ -336,7 +336,7 @@ TEST(VolumesSimulationTest, NoSecondWriterAndNoSilentEmptyVolume) {
   EventCounts counts;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     SCOPED_TRACE("replay with SWARM_SEED=" + std::to_string(seed));
-    // Every third cluster has the earlier defaults.
+    // Every third cluster lacks defaults 3, so its tasks may fail over without their data.
     DatabaseRun run(seed, seed % 3 != 0, counts);
     ASSERT_NO_FATAL_FAILURE(run.Begin());
     for (int round = 0; round < kRounds; ++round) ASSERT_NO_FATAL_FAILURE(run.Round());

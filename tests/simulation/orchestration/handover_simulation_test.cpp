@@ -29,7 +29,8 @@ constexpr Order kStartFirst = pb::UpdateConfig::START_FIRST;
 // and the image "sick" fails before it is healthy.
 class HandoverCluster {
  public:
-  // The leader changes before the first report if `change` is 1, after it if 2, and so on.
+  // `defaults` is the version of the cluster's defaults, as in `--defaults 3`. The leader changes
+  // before the nodes' first report if `change` is 1, after it if 2, and so on.
   HandoverCluster(int defaults, int change) : leader_change_at_(change) {
     world.AddCluster([defaults](pb::Cluster& c) { defaults::SetInitialDefaults(defaults, &c); });
     AddNode("n1");

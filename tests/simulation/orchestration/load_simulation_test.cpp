@@ -1,5 +1,6 @@
 // Tests many tasks at once: a small service overtakes them, and only a few thousand are in flight
-// at a time. Waiting is measured in the task changes that are written meanwhile, not in time.
+// (created but not yet assigned) at a time. Waiting is measured in the task changes that are
+// written meanwhile, not in time.
 #include <gtest/gtest.h>
 
 #include <algorithm>

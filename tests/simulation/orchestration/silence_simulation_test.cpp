@@ -1,5 +1,4 @@
-// Tests nodes that become unreachable and return, in a cluster with the newest defaults. Tasks
-// start slowly.
+// Tests nodes that become unreachable and return, in a cluster with defaults 3. Tasks start slowly.
 #include <gmock/gmock.h>
 
 #include <algorithm>

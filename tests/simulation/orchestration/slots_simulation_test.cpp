@@ -60,8 +60,8 @@ class Shop {
     Pass(1s);
   }
 
-  // Returns the images that serve 12 s later. The mishap comes just before the first report of a
-  // node if `step` is 1, just after it if 2, and so on.
+  // Updates the service to `image`, and returns the images that serve 12 s later. The mishap comes
+  // just before the first report of a node if `step` is 1, just after it if 2, and so on.
   std::multiset<std::string> Release(const std::string& image, Mishap mishap = {}, int step = 0) {
     mishap_ = mishap;
     steps_left_ = step;

@@ -117,7 +117,7 @@ TEST_F(StallsTest, AnUnavailableExecutorGetsNoTasksAndTheySayWhy) {
         "process";
   });
   Run(5s);
-  EXPECT_EQ(world_.Wanted("other").at(0)->node_id, "a") << "its other executor works";
+  EXPECT_EQ(world_.Wanted("other").at(0)->node_id, "a") << "the node's other executor works";
   EndOutage("a");
   Run(5s);
   EXPECT_EQ(Nodes(), NodeIds{"a"});

@@ -80,7 +80,8 @@ void TwoTeams::Begin(TestNode& manager, TeamOptions options) {
   StartOtherStack();
   before_ = ViewOfOther();
 
-  // The wrapper is a program, because suites also call swarmctl from scripts.
+  // Wrap swarmctl in a script that uses the grant. The wrapper is a file, because suites also call
+  // swarmctl from scripts.
   const std::string program = folder_ / "swarmctl";
   WriteText(program, R"(#!/bin/sh
 unset SWARM_SOCKET

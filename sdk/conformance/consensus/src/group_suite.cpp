@@ -1,4 +1,5 @@
-// Tests that a member confirms its leadership only while it really leads the group.
+// Tests that a member confirms its leadership only while it really leads the group, and that a
+// removed member learns of its removal.
 #include <algorithm>
 #include <vector>
 

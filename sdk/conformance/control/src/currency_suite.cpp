@@ -1,4 +1,5 @@
 // Tests that a manager that is unsure of its leadership does not answer with possibly stale data.
+// `members.asked` counts the calls of ConfirmLeadership, and `members.confirms` is their result.
 #include <gtest/gtest.h>
 
 #include "conformance/control_suite.h"
@@ -27,7 +28,7 @@ class ControlCurrencySuite : public ControlFixture {
 // A read calls ConfirmLeadership. A successful write need not, because a majority has committed it.
 TEST_F(ControlCurrencySuite, ReadsAskAndWritesDoNot) {
   EXPECT_EQ(Create("web"), Status::Ok());
-  EXPECT_EQ(members.asked, 0) << "what is agreed on needs no other word";
+  EXPECT_EQ(members.asked, 0) << "a successful write needs no ConfirmLeadership";
   EXPECT_EQ(List(), Status::Ok());
   EXPECT_EQ(members.asked, 1);
 }
@@ -40,7 +41,7 @@ TEST_F(ControlCurrencySuite, AnUnsureManagerTellsNobodyWhatItHas) {
   pb::GetServiceRequest request;
   request.set_service_id("nobody-has-it");
   EXPECT_EQ(Call<pb::GetServiceResponse>("GetService", request).status(), members.confirms)
-      << "nor that there is none";
+      << "NotFound could be stale too";
 }
 
 // A refused write reveals stored state, as a read does, so it needs ConfirmLeadership too.

@@ -217,8 +217,8 @@ TEST_F(ControlNetworksSuite, TellEnginesHowManyAddressesAreInUse) {
   ASSERT_TRUE(shown.ok()) << shown.status();
   EXPECT_EQ(shown->network().extra().type_url(),
             "type.googleapis.com/docker.engine.netextra.Extra");
-  // In 10.5.0.0/24, five addresses are in use, including the network and broadcast addresses. Three
-  // of the range's sixteen addresses are taken.
+  // These bytes say that five addresses of 10.5.0.0/24 are in use, including the network and
+  // broadcast addresses, and that thirteen of the range's sixteen addresses are free.
   const std::string status("\x0a\x05\x0a\x05\x00\x00\x18\x10\x05\x18\x0d", 11);
   EXPECT_EQ(shown->network().extra().value(), "\x0a\x0b" + status);
   EXPECT_FALSE(Stored<pb::Network>("backend")->has_extra());

@@ -95,8 +95,8 @@ TEST_F(ControlNodesSuite, KeepsTheQuorumAndTheLastManager) {
                    "can't remove member from the raft: this would result in a loss of quorum"));
   members.members[2].reachable = true;
   EXPECT_TRUE(Demote("b").ok());
-  // The consensus group removes the demoted member later. One of the remaining two may still be
-  // demoted.
+  // Complete the demotion of b, as the leader would do later. One of the remaining two managers may
+  // still be demoted.
   members.members.erase(members.members.begin() + 1);
   Write([](Transaction& tx) {
     auto node = std::make_shared<pb::Node>(*tx.Get<pb::Node>("b"));
@@ -172,6 +172,7 @@ TEST_F(ControlNodesSuite, RemovesOnlyWhatIsDownUnlessForced) {
   EXPECT_TRUE(cluster->blacklisted_certificates().contains("w"));
 }
 
+// A node cannot be removed while it is a member of the consensus group, even by force.
 TEST_F(ControlNodesSuite, NeverRemovesAMember) {
   AddCluster();
   AddNode("m", pb::NodeStatus::DOWN, pb::MANAGER);
@@ -195,6 +196,7 @@ TEST_F(ControlNodesSuite, OrphansOnlyTasksThatHaveNotEnded) {
   EXPECT_EQ(view->GetTask("elsewhere")->status.state, pb::RUNNING);
 }
 
+// The node's tasks are too large to be marked ORPHANED in one log entry.
 TEST_F(ControlNodesSuite, RemovesANodeWithMoreTasksThanOneEntryHolds) {
   constexpr int kTasks = 300;
   constexpr std::size_t kSize = 8 << 10;

@@ -56,6 +56,7 @@ class ControlPayloadsSuite : public ControlFixture {
     std::sort(names.begin(), names.end());
     return names;
   }
+  // Stores a service that uses the secret.
   void AddUser(const std::string& name, const pb::Secret& secret) {
     pb::Service service;
     service.set_id("id-" + name);
@@ -70,7 +71,8 @@ class ControlPayloadsSuite : public ControlFixture {
 
 using Texts = std::vector<std::string>;
 
-// Pinned by SwarmKit: which names of secrets and configs are valid.
+// Pinned by SwarmKit: which names of secrets and configs are valid. The "peers" are SwarmKit's
+// managers.
 TEST_F(ControlPayloadsSuite, NamesAreCheckedAsPeersDo) {
   for (const std::string& good :
        Texts{"0", "a", "B", "name-with--dashes", "name.with..dots", "name_with__underscores",

@@ -189,7 +189,7 @@ TEST_F(ControlServicesSuite, JobsCountTheirRuns) {
     ASSERT_TRUE(back.ok()) << back.status();
     EXPECT_EQ(back->job_status().job_iteration().index(), 2U);
     EXPECT_EQ(back->update_status().state(), pb::UpdateStatus::ROLLBACK_COMPLETED)
-        << "nobody would end it";
+        << "a job's rollback completes at once";
   }
   EXPECT_FALSE(Create(ASpec("web"))->has_job_status());
 }
@@ -208,8 +208,8 @@ TEST_F(ControlServicesSuite, AJobWithoutACountBeginsItWithItsNextChange) {
   EXPECT_EQ(updated->job_status().job_iteration().index(), 1U);
 }
 
-// Docker's CLI polls with this filter until all tasks are up to date. It must not finish before the
-// update does.
+// Docker's CLI waits for an update by polling with the filter `up_to_date`. So a task that still
+// has the service's former ports must not count as up to date.
 TEST_F(ControlServicesSuite, TasksOfAnotherEndpointAreNotUpToDate) {
   pb::Service service;
   service.set_id("web-id");
@@ -260,7 +260,7 @@ TEST_F(ControlServicesSuite, RefusesPortsThatOthersUse) {
   EXPECT_TRUE(Create(Publishing("any", 0)).ok());
   EXPECT_TRUE(Create(Publishing("any2", 0)).ok());
   const auto same = Update(*web, Publishing("web", 80));
-  ASSERT_TRUE(same.ok()) << "its own port is no conflict";
+  ASSERT_TRUE(same.ok()) << "a service's own port is no conflict";
   EXPECT_EQ(Update(*same, Publishing("web", 81)).status().code(), Code::kInvalidArgument);
   EXPECT_TRUE(Update(*same, Publishing("web", 82)).ok());
 }
@@ -343,13 +343,13 @@ TEST_F(ControlServicesSuite, FiltersAllCriteriaTogether) {
   (*label.mutable_filters()->mutable_labels())["a"] = "";
   EXPECT_EQ(Names(label), Strings{"web"});
   (*label.mutable_filters()->mutable_labels())["b"] = "";
-  EXPECT_EQ(Names(label), Strings{}) << "both labels are needed";
+  EXPECT_EQ(Names(label), Strings{}) << "a service must have all labels of the filter";
   label.mutable_filters()->mutable_labels()->erase("b");
   (*label.mutable_filters()->mutable_labels())["a"] = "2";
   EXPECT_EQ(Names(label), Strings{});
   pb::ListServicesRequest upper;
   upper.mutable_filters()->add_names("WEB");
-  EXPECT_EQ(Names(upper), Strings{}) << "found by the index, but names compare with case";
+  EXPECT_EQ(Names(upper), Strings{}) << "the name filter is case-sensitive";
   pb::ListServicesRequest runtime;
   runtime.mutable_filters()->add_runtimes("container");
   EXPECT_EQ(Names(runtime), (Strings{"web", "worker"}));

@@ -14,6 +14,7 @@ using testing::SizeIs;
 
 class ControlWatchSuite : public ControlFixture {
  protected:
+  // Returns a request for all creations, updates and removals of one kind of object.
   static pb::WatchRequest All(const std::string& kind) {
     pb::WatchRequest request;
     auto* entry = request.add_entries();

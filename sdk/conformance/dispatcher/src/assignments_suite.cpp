@@ -57,7 +57,7 @@ TEST_F(DispatcherAssignmentsSuite, FirstMessageHasTasksFromAssignedAndDependenci
   const auto& message = *stream->messages[0];
   EXPECT_EQ(Changes(message),
             (Names{"+config:c1", "+secret:s2", "+task:assigned", "+task:failed", "+task:running"}));
-  EXPECT_EQ(message.changes_size(), 5) << "each only once";
+  EXPECT_EQ(message.changes_size(), 5) << "each object is sent only once";
   EXPECT_EQ(message.changes(0).assignment().secret().spec().data(), "payload");
 }
 

@@ -1,5 +1,5 @@
 // Tests of sessions and heartbeats: how the dispatcher knows that a node is up, and which cluster
-// changes it sends to the node.
+// changes it sends to the node. In the cases' names, "told" means sent to the node.
 // "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include "conformance/dispatcher_suite.h"
 
@@ -32,8 +32,8 @@ TEST_F(DispatcherSessionSuite, FirstMessageHasEverythingAnAgentNeeds) {
   EXPECT_EQ(message.rootca(), "ROOTS");
 }
 
-// Pinned by SwarmKit: each of these changes causes one message, in which only the changed field
-// differs.
+// Pinned by SwarmKit: a change of the network keys, the managers or the root CA causes one message,
+// in which only the changed field differs.
 TEST_F(DispatcherSessionSuite, ChangesOfKeysMembersAndRootsAreToldOnceEach) {
   rig.Put(DefaultCluster());
   rig.Start();

@@ -65,7 +65,7 @@ std::map<std::string, TarEntry> ReadTar(const std::string& archive) {
     if (entry.name.starts_with("./")) entry.name.erase(0, 1);
     entry.name.erase(0, entry.name.find_first_not_of('/'));
     if (entry.name.ends_with('/')) entry.name.pop_back();
-    // Other types are headers that describe the next entry.
+    // Skip the other types, which are headers that describe the next entry.
     if (entry.type >= '0' && entry.type <= '7') out[entry.name] = entry;
   }
   return out;

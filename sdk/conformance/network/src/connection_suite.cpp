@@ -91,7 +91,7 @@ TEST_P(NetworkSuite, ConnectionsOutliveARestart) {
   Restart();
   EXPECT_TRUE(PassWord(client, server)) << "after the restart";
   EXPECT_EQ(Connected(task, a), at_a);
-  EXPECT_TRUE(PassWord(client, server)) << "after it was connected again";
+  EXPECT_TRUE(PassWord(client, server)) << "after the task was connected again";
   EXPECT_TRUE(Reaches(b, a, at_a[0]));
 }
 

@@ -37,7 +37,7 @@ TEST_P(NetworkSuite, ExistingConnectionsOutliveAWithdrawal) {
 }
 
 TEST_P(NetworkSuite, AServiceHasTheAddressesOfItsAnnouncedTasks) {
-  if (!GetParam().traits.names) GTEST_SKIP() << GetParam().name << " has no names";
+  if (!GetParam().traits.names) GTEST_SKIP() << GetParam().name << " has no DNS names";
   const Space a, b;
   const pb::Task task = TaskOn({1});
   const auto at_a = Connected(task, a);
@@ -87,7 +87,7 @@ TEST_P(NetworkSuite, PortsOfTheMachineLeadToTheTask) {
   networks().Announce(task.id());
   ASSERT_EQ(connected->ports.ports_size(), 2);
   EXPECT_EQ(connected->ports.ports(0).published_port(), 8080U);
-  EXPECT_NE(connected->ports.ports(1).published_port(), 0U) << "one that is free";
+  EXPECT_NE(connected->ports.ports(1).published_port(), 0U) << "port 0 asks for a free port";
   const Socket listener = space.Listen(80);
   const auto dial = [&](unsigned port, NetworkNamespace::Patience patience) {
     return machine().outside().Dial(OwnMachine::kAddress, static_cast<int>(port), patience);

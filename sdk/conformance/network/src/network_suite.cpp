@@ -10,7 +10,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The timeouts for what should succeed, and for a connection that should fail.
+// kBound is the timeout of a step that should succeed. kLittlePatience is the timeout of a
+// connection attempt that should fail.
 constexpr auto kBound = 30s;
 constexpr auto kLittlePatience = 300ms;
 constexpr int kPort = 7000;

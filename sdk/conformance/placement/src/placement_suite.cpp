@@ -100,7 +100,7 @@ std::vector<void*> PlacementSuite::Providers(const char* role) {
     const UnitDescriptor& unit = plugin.units[i];
     if (std::string_view(unit.role) != role) continue;
     EXPECT_TRUE(unit.scope == Scope::kManager || unit.scope == Scope::kNode)
-        << "the scheduler finds nothing that begins with it";
+        << "the scheduler finds only units of the scopes kManager and kNode";
     instances_.push_back(unit.create(context_).value());
     instances_.back()->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
     out.push_back(instances_.back()->role());
@@ -110,7 +110,8 @@ std::vector<void*> PlacementSuite::Providers(const char* role) {
   return out;
 }
 
-// The verdict on a task and a node does not depend on the judge or on the order of the nodes.
+// A filter returns a judge for a task, and the judge gives a verdict on each node. All judges for
+// one task must agree, in whatever order they see the nodes.
 TEST_P(FilterSuite, AnswersTheSameAboutTheSame) {
   for (void* provider : Providers(PlacementFilter::kRole)) {
     auto& filter = *static_cast<PlacementFilter*>(provider);
@@ -119,16 +120,16 @@ TEST_P(FilterSuite, AnswersTheSameAboutTheSame) {
       const auto judge = filter.JudgeFor(*task);
       ASSERT_TRUE(judge.ok()) << judge.status();
       if (!*judge) continue;
-      EXPECT_FALSE((*judge)->reason().empty()) << "the task's error says why no node takes it";
-      EXPECT_FALSE((*judge)->reason().ends_with('.')) << "\" on 3 nodes\" follows";
+      EXPECT_FALSE((*judge)->reason().empty()) << "a pending task's error needs the reason";
+      EXPECT_FALSE((*judge)->reason().ends_with('.')) << "the scheduler appends text to the reason";
       std::vector<Fit> first;
       first.reserve(nodes_.size());
       for (const auto& node : nodes_) first.push_back((*judge)->Judge(*node));
       // Ask a second judge about the nodes in reverse order.
       const auto again = filter.JudgeFor(*task);
-      ASSERT_TRUE(again.ok() && *again) << "it had something to say about this task";
+      ASSERT_TRUE(again.ok() && *again) << "the first call returned a judge for this task";
       for (std::size_t i = nodes_.size(); i-- > 0;) {
-        EXPECT_EQ((*again)->Judge(*nodes_[i]), first[i]) << "an answer depends on one node only";
+        EXPECT_EQ((*again)->Judge(*nodes_[i]), first[i]) << "a verdict must not depend on other nodes";
       }
     }
   }
@@ -144,7 +145,7 @@ TEST_P(FilterSuite, AnswersAtOnce) {
       for (const auto& node : nodes_) (void)(*judge)->Judge(*node);
       answers += nodes_.size();
     }
-    EXPECT_GT(answers, 0U) << "name the labels that the filter looks at";
+    EXPECT_GT(answers, 0U) << "list the filter's labels in PlacementPlugin::labels";
     EXPECT_LE(std::chrono::steady_clock::now() - begin, kPatience * answers);
   }
 }
@@ -152,14 +153,14 @@ TEST_P(FilterSuite, AnswersAtOnce) {
 TEST_P(RankingSuite, EachNodeHasACost) {
   for (void* provider : Providers(PlacementRanking::kRole)) {
     auto& ranking = *static_cast<PlacementRanking*>(provider);
-    EXPECT_FALSE(ranking.name().empty()) << "the setting strategy selects it by its name";
+    EXPECT_FALSE(ranking.name().empty()) << "the setting `strategy` selects a ranking by name";
     std::vector<double> costs;
     for (const auto& node : nodes_) {
       costs.push_back(ranking.CostOf(*node));
       EXPECT_FALSE(std::isnan(costs.back())) << node->node().ShortDebugString();
     }
     for (std::size_t i = nodes_.size(); i-- > 0;) {
-      EXPECT_EQ(ranking.CostOf(*nodes_[i]), costs[i]) << "a cost depends on one node only";
+      EXPECT_EQ(ranking.CostOf(*nodes_[i]), costs[i]) << "a cost must not depend on other nodes";
     }
   }
 }

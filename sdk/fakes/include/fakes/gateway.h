@@ -1,4 +1,4 @@
-// The node's gateway (swarm/gateway.h), for tests of plugins that call their own node. The calls
+// A fake of the interface through which a plugin calls its own node (swarm/gateway.h). The calls
 // reach the handlers of a MemoryRouter. fakes/cluster.h puts these parts together.
 // Threading: one thread, as in a simulation.
 #pragma once

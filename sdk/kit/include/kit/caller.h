@@ -1,4 +1,5 @@
-// Identifies the caller of an rpc and its rights. Gateways name their clients with NameCaller.
+// Identifies the caller of an rpc and its rights. A gateway is a plugin that makes calls for its
+// own clients, such as dockerapi. It names those clients with NameCaller.
 // Handlers, filters and admission plugins read the caller with CallerOf.
 // A grant is a named client certificate with a role, optionally limited to some stacks.
 #pragma once

@@ -1,6 +1,6 @@
 // Tells whether the cluster is on standby. A cluster that `swarmctl init --from` has restored is on
-// standby until `swarmctl backup resume`. It may be a rehearsal that runs beside the live cluster,
-// so a plugin should not act on outside systems during that time.
+// standby until `swarmctl backup resume`. The restore may be only a test, with the original cluster
+// still running, so a plugin should not act on outside systems during that time.
 // Threading: [any].
 #pragma once
 

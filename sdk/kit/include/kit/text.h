@@ -17,8 +17,8 @@ std::string PrintableLine(std::string_view text, std::size_t longest);
 // Formats a time like "2031-05-17 08:30 UTC".
 std::string DateText(WallTime time);
 // Validates a name that a user has chosen. `whose` describes its owner in the error, such as "a
-// receiver's". The error does not quote the name, which may be a secret that was pasted in the
-// wrong place.
+// user's". The error does not quote the name, which may be a secret that was pasted in the wrong
+// place.
 Status CheckName(std::string_view name, const std::string& whose);
 
 }  // namespace swarm::kit

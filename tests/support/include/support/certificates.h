@@ -1,4 +1,4 @@
-// Certificates as people make them for a Docker Engine.
+// Creates TLS certificates of the kind that protects a Docker Engine's TCP port.
 #pragma once
 
 #include <string>

@@ -124,7 +124,7 @@ class TestNode : public Member {
   Finished Docker(const Words& arguments) override;
   // The variables that point Docker's clients at this node.
   std::map<std::string, std::string> DockerEnvironment() const;
-  // Only for a manager of a TestCluster.
+  // Works only for a manager that belongs to a TestCluster.
   std::string NodeId() override;
   // Counts the rows of `task ls` whose observed state is `state`.
   int TasksIn(const std::string& state) const;

@@ -35,10 +35,10 @@ struct NodeOptions {
   Host host = Host::kLoopback;
   // Starts a Docker Engine with the image busybox:latest for this node. Not with Host::kLan.
   bool engine = false;
-  // A node with `version: 2` begins outside any cluster. It has overlay networks only on its own
-  // host.
+  // Puts `version: 2` into the node's YAML file. Such a node begins outside any cluster. It has
+  // overlay networks only with Host::kOwn or Host::kLan.
   bool version2 = false;
-  bool version3 = false;  // like version2, but a cluster that it creates has version 3
+  bool version3 = false;  // like version2, but a cluster that it creates has defaults 3
   // The entries of plugins.executor, such as "{use: sim}". The default is the node's engine if it
   // has one, and otherwise the process executor.
   std::string executor{};

@@ -1,5 +1,6 @@
-// Lets a suite run a second time with only a deployer's grant, to show that teams are isolated. A
-// team is the holder of a grant for one stack. The other team's stack has a similar name.
+// Lets a suite run a second time with only a deployer's grant (see `swarmctl access grant`), to
+// show that teams are isolated. A team is the holder of a grant for one stack. The other team's
+// stack has a similar name.
 // tests/integration/AsDeployer.cmake registers those runs, which set SWARM_TEST_AS_DEPLOYER.
 #pragma once
 

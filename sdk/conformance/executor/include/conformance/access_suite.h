@@ -4,8 +4,8 @@
 //
 //   INSTANTIATE_TEST_SUITE_P(Mine, ExecSuite, testing::Values(ExecutorFactory{"mine", &Make}));
 //
-// The rig must be a ThreadedRig. The suites replace the command of RunForever by `sh -c SCRIPT`,
-// and the scripts use POSIX tools. PortsSuite also needs `busybox nc` in the task.
+// The rig must be a ThreadedRig. The suites replace the command that the rig's RunForever sets by
+// `sh -c SCRIPT`, and the scripts use POSIX tools. PortsSuite also needs `busybox nc` in the task.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,7 @@ class AccessSuite : public ExecutorSuite {
   // Sets `task_` to a task that runs the script, with the variable DIR set, and then keeps running
   // until it is stopped.
   void Define(const std::string& script);
-  // Starts `task_`, or takes it over, and sets `controller_` and `client_`.
+  // Starts `task_`, or takes it over if it already runs, and sets `controller_` and `client_`.
   void Start();
   void Start(const std::string& script);
   // Restarts the executor, which takes the task over. If this executor's tasks do not survive a

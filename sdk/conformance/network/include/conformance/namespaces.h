@@ -58,9 +58,10 @@ class NetworkNamespace {
   pid_t holder_ = 0;
 };
 
-// Accepts the client's pending connection, and returns whether a word can be sent through it.
+// Accepts the client's pending connection, and returns whether a few bytes can be sent through it
+// in both directions.
 bool Talk(const Socket& client, const Socket& listener, Socket* accepted = nullptr);
-// Returns whether a word that is written to `from` arrives at `to`.
+// Returns whether a few bytes that are written to `from` arrive at `to`.
 bool PassWord(const Socket& from, const Socket& to);
 
 // Moves this thread, and the threads that it starts later, into a new network namespace, so that a

@@ -4,9 +4,9 @@
 //   INSTANTIATE_TEST_SUITE_P(Mine, swarm::conformance::NetworkSuite,
 //                            testing::Values(swarm::conformance::NetworkFactory{"mine", &Make}));
 //
-// The suite creates the network namespaces that it connects. Each case runs inside an OwnMachine,
-// so an implementation's changes to the machine's network vanish afterwards. This needs root and
-// the program `ip`; without them the cases are skipped.
+// The suite creates the network namespaces that it connects. Each case runs in its own network
+// namespace (OwnMachine), so an implementation's changes to the machine's network vanish
+// afterwards. This needs root and the program `ip`; without them the cases are skipped.
 #pragma once
 
 #include <gtest/gtest.h>
