@@ -140,7 +140,7 @@ TEST_F(BackupTest, AMachineOfAnotherNameIsANewNodeAndWorkersFollowItsAddress) {
   EXPECT_TRUE(Eventually([&] { return manager.GoodCtl({"node", "ls", "-q"}) == nodes; }));
 }
 
-TEST_F(BackupTest, WithVersion3ANodeKeepsIdAndLabelsOnlyWithItsStateFolder) {
+TEST_F(BackupTest, WithDefaults3ANodeKeepsIdAndLabelsOnlyWithItsStateFolder) {
   cluster_.defaults().version3 = true;
   ASSERT_TRUE(cluster_.StartNode("m1"));
   TestNode& manager = cluster_["m1"];

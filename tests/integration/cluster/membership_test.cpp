@@ -290,7 +290,7 @@ TEST(MembershipTest, TheFirstOfTwoLockedManagersDoesNotWaitForTheOther) {
   second.GoodCtl({"leave", "--force"});
 }
 
-TEST(MembershipTest, FlagsAndStateFoldersWorkAsWithoutTheVersion) {
+TEST(MembershipTest, FlagsAndStateFoldersAlsoWorkWithAVersionInTheYamlFile) {
   LocalNode old("plugins: {executor: [{use: sim}]}\n");
   ASSERT_TRUE(old.Launch());
   const std::string id = old.GoodCtl({"node", "ls", "-q"});

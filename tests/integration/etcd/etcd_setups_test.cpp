@@ -122,7 +122,7 @@ TEST_F(EtcdSetupsTest, AUserThatMayNotCompactIsDetectedAtStartup) {
   EXPECT_THAT(by_the_guide.log() + root.log(), Not(HasSubstr(cure)));
 }
 
-TEST_F(EtcdSetupsTest, AMemberThatWasInstalledAnewIsPassedOverAndNamed) {
+TEST_F(EtcdSetupsTest, AReinstalledEtcdMemberIsSkippedWithAWarning) {
   EtcdServers etcd({.members = 3});
   TestCluster cluster(NodeWithConsensus(etcd.Consensus()), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
@@ -269,7 +269,7 @@ TEST_F(EtcdSetupsTest, AStrangerWithAnOldCopyOrWithOtherUsersIsPassedOver) {
   EXPECT_TRUE(EventuallyWrites(a));
 }
 
-TEST_F(EtcdSetupsTest, ALogThatNoEndpointHasIsLost) {
+TEST_F(EtcdSetupsTest, AManagerRefusesToStartIfNoEndpointHasItsLog) {
   const EtcdServers first;
   const EtcdServers second;
   TestCluster cluster(NodeWithConsensus(EtcdConsensus(Url(first) + ", " + Url(second))),
@@ -293,7 +293,7 @@ TEST_F(EtcdSetupsTest, ManagersWorkThroughEtcdsProxy) {
   EXPECT_TRUE(EventuallyWrites(cluster["b"]));
 }
 
-TEST_F(EtcdSetupsTest, ARefusalThroughTheProxyIsNoOutage) {
+TEST_F(EtcdSetupsTest, APermissionErrorThroughTheProxyIsNotReportedAsAnOutage) {
   EtcdServers etcd(quick_logins_);
   const std::string user = AddUser(etcd);
   TestCluster cluster(

@@ -122,7 +122,7 @@ TEST_F(ListenersTest, TlsClientsCanReconnectAndRefusedCertificatesAreLogged) {
   EXPECT_TRUE(Logs("its certificate is refused")) << manager_.log();
 }
 
-TEST_F(ListenersTest, TheWebViewTakesNoBlankName) {
+TEST_F(ListenersTest, TheWebViewRefusesABlankServiceOrNodeName) {
   for (const char* path :
        {"/tasks", "/tasks?service=&node=n", "/tasks?node=%20", "/logs?service="}) {
     EXPECT_THAT(AskPage(path), HasSubstr("name a service")) << path;

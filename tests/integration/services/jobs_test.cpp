@@ -49,7 +49,7 @@ TEST_F(JobsTest, EndWhenTheyHaveCompletedAndRunOnceMoreWhenTheyChange) {
   EXPECT_EQ(CountMarks('x'), 10);
 }
 
-TEST_F(JobsTest, SayWhenTheyHaveFailedForGood) {
+TEST_F(JobsTest, ReportAFailureThatIsNotRetried) {
   const Finished failed = Create("exit 3", {"--restart-max-attempts", "1", "--restart-delay",
                                             "50ms", "--wait", "--timeout", "50s"});
   EXPECT_EQ(failed.code, 255);

@@ -93,7 +93,7 @@ TEST(StackConvertTest, PortsHaveTheirAddressesWithBothExecutors) {
   EXPECT_FALSE(Answers({}, node.ip(), 8003));
 }
 
-TEST(StackConvertTest, PortsHaveTheirAddressesOnAnEngineByAddress) {
+TEST(StackConvertTest, PortsHaveTheirAddressesOnAnEngineOfThePool) {
   if (const auto reason = DockerEngine::Unavailable()) GTEST_SKIP() << *reason;
   DockerEngine engine;
   ASSERT_TRUE(engine.Start()) << engine.log();

@@ -121,7 +121,7 @@ TEST_F(StackDeployTest, PortsAreHandedOver) {
           "service s_b updated\nservice s_a created\nservice s_a is published on port 8080"));
 }
 
-TEST_F(StackDeployTest, EachClientFollowsTheOtherWithChangedSecrets) {
+TEST_F(StackDeployTest, DockerAndSwarmctlAgreeOnChangedSecretsInEitherOrder) {
   if (Execute({"docker", "--version"}).code != 0) GTEST_SKIP() << "there is no docker command";
   const Words command = Command(R"(version: '3.8'
 services:

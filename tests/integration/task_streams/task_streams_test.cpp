@@ -368,7 +368,7 @@ TEST_F(TaskStreamsTest, StreamsWorkWhileADockerEngineLeads) {
   EXPECT_THAT(engine.Ctl({"exec", "box", "id"}).err, HasSubstr("another manager"));
 }
 
-TEST_F(TaskStreamsTest, AnEngineByAddress) {
+TEST_F(TaskStreamsTest, StreamsReachTasksOnAnEngineOfThePool) {
   ASSERT_TRUE(pool_engine_.Start()) << pool_engine_.log();
   TestNode& node = cluster_.AddNodeWith(
       {.executor = "{use: sim}",

@@ -217,7 +217,7 @@ TEST(WebviewStartTest, OnlyAnAddressThatTheUserHasSetMustBeFree) {
   EXPECT_THAT(third.log(), HasSubstr("cannot listen on 127.0.0.1:4246"));
 }
 
-TEST(WebviewStartTest, WithoutVersion2ThereIsNoPageUnlessAnAddressIsSet) {
+TEST(WebviewStartTest, WithoutAVersionInTheYamlFileThePageNeedsAnAddress) {
   TestNode manager;
   ASSERT_TRUE(manager.StartWithConfig("plugins: {control: [{use: controlapi}, {use: webview}]}\n"));
   EXPECT_THAT(manager.Ctl({"web"}).err, HasSubstr("the web view is off"));

@@ -101,7 +101,7 @@ TEST(RebalancingTest, ANodeThatCameBackGetsItsShareOfTasks) {
   EXPECT_TRUE(world.Until([&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}}; }, 5min));
 }
 
-TEST(RebalancingTest, StartFirstLosesNoTaskForAMoment) {
+TEST(RebalancingTest, WithStartFirstAllReplicasServeDuringAMove) {
   RebalancingWorld world;
   world.AddNodes({"a"});
   world.Lead();
@@ -151,7 +151,7 @@ TEST(RebalancingTest, ANodeThatFailsIsLeftAlone) {
   EXPECT_TRUE(world.OneTaskInEachSlot());
 }
 
-TEST(RebalancingTest, AnUpdateGoesFirst) {
+TEST(RebalancingTest, AnUpdateDuringRebalancingCompletesAndEndsBalanced) {
   RebalancingWorld world;
   world.AddNodes({"a"});
   world.Lead();

@@ -223,7 +223,7 @@ TEST_P(RolesSimulationTest, ForceNewClusterKeepsTheDataAndOtherManagersRejoin) {
   EXPECT_TRUE(Eventually([&] { return Write(kM2, "later").ok(); })) << nodes_.log(kM2);
 }
 
-TEST_P(RolesSimulationTest, SafeModeDeclaresNoNodeDownAndLetsNoneBeDeclaredDown) {
+TEST_P(RolesSimulationTest, SafeModeNeverCausesANodeToBeMarkedDown) {
   const auto restart = [&](int at, bool safe) {
     nodes_.PowerOff(at);
     nodes_.Configure(at, [safe](config::NodeConfig& config) { config.node.safe_mode = safe; });

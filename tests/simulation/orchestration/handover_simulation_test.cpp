@@ -314,7 +314,7 @@ TEST(HandoverTest, StartFirstPrefersAnotherNodeToAGap) {
   });
 }
 
-TEST(HandoverTest, AVersionThatFitsNowhereStopsATaskOnlyWithEarlierDefaults) {
+TEST(HandoverTest, AnUpdateThatFitsNowhereStopsATaskOnlyBeforeDefaults3) {
   for (const int defaults : {2, 3}) {
     RunWithLeaderChanges(defaults, [&](HandoverCluster& site) {
       site.Deploy(kStopFirst);
@@ -465,7 +465,7 @@ TEST_P(BlockedDrainTest, EndsByForce) {
   });
 }
 
-TEST_P(BlockedDrainTest, EndsByItselfWithEarlierDefaults) {
+TEST_P(BlockedDrainTest, EndsByItselfBeforeDefaults3) {
   RunWithLeaderChanges(2, [](HandoverCluster& site) {
     Drain(site);
     EXPECT_EQ(site.Serving(), "");

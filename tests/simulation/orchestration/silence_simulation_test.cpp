@@ -311,7 +311,7 @@ TEST(SilenceTest, AnIsolatedLeaderServesWithStandbysButEndsNoTask) {
               HasSubstr("running 2 replicas share node n0, and n2 has none"));
 }
 
-TEST(SilenceTest, ASlotThatWasGivenUpFailsUntilItsServiceIsDeployed) {
+TEST(SilenceTest, ALostTaskWithoutRestartsFailsItsServiceUntilTheNextUpdate) {
   SilenceWorld world;
   world.AddService("web", 2, RestartNever);
   world.AddService("agent", 0,

@@ -105,7 +105,7 @@ void OnePerNode(pb::ServiceSpec& spec) {
   spec.mutable_task()->mutable_placement()->set_max_replicas(1);
 }
 
-TEST_F(StallsTest, AnUnavailableExecutorGetsNoTasksAndTheySayWhy) {
+TEST_F(StallsTest, AnUnavailableExecutorGetsNoTasksAndTheirErrorSaysWhy) {
   Begin({"a"});
   ReportOutage("a");
   AddWeb(1);
