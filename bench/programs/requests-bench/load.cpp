@@ -27,7 +27,7 @@ volatile std::sig_atomic_t terminated = 0;
 struct Connection {
   int requests_left = 0;
   bool awaits_answer = false;
-  bool answered = false;       // has its last answer, and waits for the server to close
+  bool answered = false;  // has its last answer, and waits for the server to close
   Clock::time_point begun;
   std::string input;
 };

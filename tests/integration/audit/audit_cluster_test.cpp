@@ -52,7 +52,8 @@ TEST(AuditClusterTest, AChangeThroughOneManagerIsSeenFromAnotherAndAfterARestart
   EXPECT_THAT(history, HasSubstr("    environment: changed PASSWORD\n"));
   const auto both = ContainsRegex(
       "^n1 socket[^ ]* CreateService web ok\n(.* failed\n)*n2 socket[^ ]* UpdateService web ok\n$");
-  EXPECT_THAT(Records(third, {"--object", "web"}), both) << "a forwarded call is recorded only once";
+  EXPECT_THAT(Records(third, {"--object", "web"}), both)
+      << "a forwarded call is recorded only once";
   EXPECT_THAT(Records(third, {}), HasSubstr("nobody IssueNodeCertificate"));
   EXPECT_THAT(cluster["n2"].log(), ContainsRegex("method=UpdateService kind=service name=web"));
   const std::string files = cluster["n2"].state() + "/audit/changes-*";

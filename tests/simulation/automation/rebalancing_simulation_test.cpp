@@ -97,7 +97,8 @@ TEST(RebalancingTest, ANodeThatCameBackGetsItsShareOfTasks) {
   world.EditNode("b", [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::DOWN); });
   ASSERT_TRUE(world.Until([&] { return world.Counts() == Counts{{"a", 4}}; }));
   world.EditNode("b", [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::READY); });
-  EXPECT_FALSE(world.Until([&] { return world.Counts().contains("b"); }, 29s)) << "a node must be up for 30 s first";
+  EXPECT_FALSE(world.Until([&] { return world.Counts().contains("b"); }, 29s))
+      << "a node must be up for 30 s first";
   EXPECT_TRUE(world.Until([&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}}; }, 5min));
 }
 

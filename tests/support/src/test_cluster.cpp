@@ -23,7 +23,7 @@ void ReplaceAll(std::string& text, const std::string& name, const std::string& v
 
 std::string ConfigOf(const NodeOptions& options) {
   std::string executor = options.executor;
-  // Always name an executor. The default, `auto`, would look for the machine's own engine.
+  // Always name an executor, because the executor `auto` would look for the machine's own engine.
   if (executor.empty()) {
     executor = options.engine ? R"({use: docker, default: true, engine: "$ENGINE", pull: missing, )"
                                 R"(payload_dir: "$PAYLOAD"})"

@@ -129,7 +129,8 @@ TEST_P(FilterSuite, AnswersTheSameAboutTheSame) {
       const auto again = filter.JudgeFor(*task);
       ASSERT_TRUE(again.ok() && *again) << "the first call returned a judge for this task";
       for (std::size_t i = nodes_.size(); i-- > 0;) {
-        EXPECT_EQ((*again)->Judge(*nodes_[i]), first[i]) << "a verdict must not depend on other nodes";
+        EXPECT_EQ((*again)->Judge(*nodes_[i]), first[i])
+            << "a verdict must not depend on other nodes";
       }
     }
   }

@@ -16,9 +16,9 @@ namespace swarm::kit {
 std::string PrintableLine(std::string_view text, std::size_t longest);
 // Formats a time like "2031-05-17 08:30 UTC".
 std::string DateText(WallTime time);
-// Validates a name that a user has chosen. `whose` describes its owner in the error, such as "a
-// user's". The error does not quote the name, which may be a secret that was pasted in the wrong
-// place.
+// Validates a name that a user has chosen. `whose` describes its owner in the error, such as "an
+// admission server's". The error does not quote the name, which may be a secret that was pasted in
+// the wrong place.
 Status CheckName(std::string_view name, const std::string& whose);
 
 }  // namespace swarm::kit
