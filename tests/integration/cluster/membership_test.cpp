@@ -1,5 +1,5 @@
 // Tests the membership commands that a user runs on the local node. No command is retried, because
-// each command promises that the node is settled when it returns.
+// each command promises that the node is ready for the next command when it returns.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -290,7 +290,7 @@ TEST(MembershipTest, TheFirstOfTwoLockedManagersDoesNotWaitForTheOther) {
   second.GoodCtl({"leave", "--force"});
 }
 
-TEST(MembershipTest, FlagsAndStateFoldersWorkAsWithoutTheVersion) {
+TEST(MembershipTest, FlagsAndStateFoldersAlsoWorkWithAVersionInTheYamlFile) {
   LocalNode old("plugins: {executor: [{use: sim}]}\n");
   ASSERT_TRUE(old.Launch());
   const std::string id = old.GoodCtl({"node", "ls", "-q"});

@@ -319,8 +319,8 @@ TEST_F(TaskStreamsTest, StalledStreamsDelayNoHeartbeat) {
     return std::exchange(moved, now) == now;
   }));
 
-  // Use this node as a timer: if the stall had stopped the other node's heartbeats, the manager
-  // would mark that node down earlier than this node.
+  // Use the node "silent" as a timer: if the stall had stopped the heartbeats of "worker", the
+  // manager would mark "worker" down before "silent".
   ASSERT_TRUE(cluster_.StartNode("silent", "worker"));
   ASSERT_TRUE(NodeIs(*manager_, "silent", "READY"));
   cluster_["silent"].Kill();
@@ -368,7 +368,7 @@ TEST_F(TaskStreamsTest, StreamsWorkWhileADockerEngineLeads) {
   EXPECT_THAT(engine.Ctl({"exec", "box", "id"}).err, HasSubstr("another manager"));
 }
 
-TEST_F(TaskStreamsTest, AnEngineByAddress) {
+TEST_F(TaskStreamsTest, StreamsReachTasksOnAnEngineOfThePool) {
   ASSERT_TRUE(pool_engine_.Start()) << pool_engine_.log();
   TestNode& node = cluster_.AddNodeWith(
       {.executor = "{use: sim}",

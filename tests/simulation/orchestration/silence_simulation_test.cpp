@@ -1,5 +1,4 @@
-// Tests nodes that become unreachable and return, in a cluster with the newest defaults. Tasks
-// start slowly.
+// Tests nodes that become unreachable and return, in a cluster with defaults 3. Tasks start slowly.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -312,7 +311,7 @@ TEST(SilenceTest, AnIsolatedLeaderServesWithStandbysButEndsNoTask) {
               HasSubstr("running 2 replicas share node n0, and n2 has none"));
 }
 
-TEST(SilenceTest, ASlotThatWasGivenUpFailsUntilItsServiceIsDeployed) {
+TEST(SilenceTest, ALostTaskWithoutRestartsFailsItsServiceUntilTheNextUpdate) {
   SilenceWorld world;
   world.AddService("web", 2, RestartNever);
   world.AddService("agent", 0,

@@ -105,7 +105,7 @@ void OnePerNode(pb::ServiceSpec& spec) {
   spec.mutable_task()->mutable_placement()->set_max_replicas(1);
 }
 
-TEST_F(StallsTest, AnUnavailableExecutorGetsNoTasksAndTheySayWhy) {
+TEST_F(StallsTest, AnUnavailableExecutorGetsNoTasksAndTheirErrorSaysWhy) {
   Begin({"a"});
   ReportOutage("a");
   AddWeb(1);
@@ -117,7 +117,7 @@ TEST_F(StallsTest, AnUnavailableExecutorGetsNoTasksAndTheySayWhy) {
         "process";
   });
   Run(5s);
-  EXPECT_EQ(world_.Wanted("other").at(0)->node_id, "a") << "its other executor works";
+  EXPECT_EQ(world_.Wanted("other").at(0)->node_id, "a") << "the node's other executor works";
   EndOutage("a");
   Run(5s);
   EXPECT_EQ(Nodes(), NodeIds{"a"});
