@@ -143,7 +143,8 @@ std::string ValueText(Form form, const std::string& value, const Hints& hints) {
   return value;
 }
 
-// `before` and `after` are equal if the change is in a part that is not shown.
+// Describes a change of one value. `before` and `after` are equal if only a part that is not shown
+// has changed.
 std::string Transition(const std::string& before, const std::string& after) {
   if (before.empty()) return "added " + after;
   if (after.empty()) return "removed " + before;

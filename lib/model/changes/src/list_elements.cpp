@@ -73,7 +73,8 @@ class ElementFields {
   std::map<std::string, std::string> values_;
 };
 
-// Removes the suffix that services::NameOfVersion has added, if there is one.
+// Removes the suffix, a dash and hexadecimal digits, that marks a later version of a secret or
+// config.
 std::string WithoutVersion(const std::string& name) {
   const std::size_t suffix = services::NameOfVersion("", "").size();
   if (name.size() <= suffix) return name;

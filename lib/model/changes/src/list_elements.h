@@ -22,7 +22,7 @@ struct Element {
   std::string source = {};
   std::string key = {};  // the Compose key, which is not always that of the stored list
   Kind kind = Kind::kListed;
-  std::string version = {};  // of a project file: differs if the content differs
+  std::string version = {};  // for a project file: changes whenever its content does
 };
 
 // Returns a size in Compose's notation, such as "64M".

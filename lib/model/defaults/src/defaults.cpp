@@ -24,7 +24,8 @@ int DefaultsIn(const Labels& labels) {
   return std::from_chars(text.data(), end, number).ptr == end ? std::max(number, 1) : 1;
 }
 
-// Unknown values count as 1, because earlier releases accepted any text in this label.
+// Reads the older label swarm.version. Unknown values count as defaults 1, because earlier releases
+// accepted any text in this label.
 int VersionIn(const Labels& labels) {
   const std::string_view text = ValueOf(labels, kConfigVersionLabel);
   if (text == "3") return 3;

@@ -10,7 +10,8 @@
 namespace swarm::domains {
 namespace {
 
-// A field of Endpoint that SwarmKit's protocol lacks. The mesh ports are in field 1000.
+// The protection is stored in this field of Endpoint, which SwarmKit's protocol lacks. Field 1000
+// is taken by mesh/ports.h.
 constexpr int kProtectionField = 1001;
 
 std::vector<std::string> ItemsOf(const pb::ServiceSpec& spec, const std::string& rule) {

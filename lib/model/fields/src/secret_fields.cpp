@@ -17,7 +17,7 @@ namespace {
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 
-// The names of fields are separated by blanks.
+// The text fields of one message, grouped by their secrecy. Names are separated by spaces.
 struct Row {
   std::string_view message;
   std::string_view shown;

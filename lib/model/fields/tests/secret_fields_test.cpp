@@ -29,7 +29,7 @@ void FindUnlisted(const Descriptor* type, std::set<const Descriptor*>* seen,
   }
 }
 
-// These requests hold all specifications.
+// The Create and Update requests together contain every kind of specification.
 TEST(SecretFields, TheTableHasEveryTextThatAClientWrites) {
   const auto* control = pb::CreateServiceRequest::descriptor()->file()->service(0);
   std::set<const Descriptor*> seen;

@@ -5,8 +5,9 @@
 namespace swarm::mesh {
 namespace {
 
-// A field number far from SwarmKit's own. The field is repeated, and each value has the target port
-// in its upper half. Field 1001 is taken by domains::ProtectionOfPorts.
+// The field of Endpoint that holds the mesh ports. Its number is far from SwarmKit's own. The field
+// is repeated, and each value has the target port in its upper 16 bits and the mesh port in its
+// lower 16 bits. Field 1001 is taken by domains::ProtectionOfPorts.
 constexpr int kField = 1000;
 constexpr int kPortBits = 16;
 

@@ -179,7 +179,7 @@ class ReportBuilder {
     const bool reports_alone = HasLabel(node, kAloneLabel);
     if (!reports_alone && !gossip_group_.unknown_addresses.empty() &&
         !HasLabel(node, kMembersLabel)) {
-      // A swarmd node that measures, but reports no group, belongs to another node's group.
+      // A swarmd node that checks its paths, but reports no group, belongs to another node's group.
       if (HasLabel(node, kFaultsLabel)) return false;
       NoteUncertain(node,
                     " has no contact with the other nodes on port 7946, unless they know it as " +
@@ -269,7 +269,8 @@ class ReportBuilder {
 
 }  // namespace
 
-// A manager may see the node on its own machine only at a loopback address.
+// A manager may see the node on its own machine only at a loopback address. In that case, the
+// address that the node advertises as a manager is used.
 std::string NodeAddress(const Node& node) {
   const std::string& seen = node.status().addr();
   const std::string as_manager = base::HostOf(node.manager_status().addr());

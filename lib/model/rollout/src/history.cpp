@@ -170,8 +170,8 @@ const Release* DefaultTarget(const Releases& releases) {
     const Release* target = NumberedRelease(releases, newest.target());
     if (target != nullptr && target->state() == Release::CONVERGED) return target;
   }
-  // If the newest release runs, prefer a target that differs in more than replicas. If it has
-  // failed, any converged release will do.
+  // If the newest release has converged or is an update under way, prefer a target that differs in
+  // more than replicas. If it has failed, any converged release will do.
   const bool runs =
       converged || (newest.origin() == Release::UPDATE && newest.state() == Release::DEPLOYING);
   const Release* other_scale = nullptr;

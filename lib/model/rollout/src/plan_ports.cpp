@@ -60,7 +60,8 @@ void CheckPortsWithinStack(ServicePlan* plan) {
 }
 
 // Returns what the service claims: its URLs, and the ports 80 and 443 either for itself ("port") or
-// for the proxy ("proxy"). With `rivals`, returns the claims that conflict with these instead.
+// for the proxy ("proxy"). If `rivals` is true, returns instead the claims of other services that
+// would conflict with these.
 std::set<std::string> ClaimsOf(const pb::ServiceSpec& spec, bool rivals = false) {
   std::set<std::string> out;
   for (const domains::Route& route : domains::RoutesOf(spec)) out.insert(domains::UrlOf(route));
@@ -161,7 +162,8 @@ void PlanPorts(const Services& all, ServicePlan* plan) {
         const bool orphan = orphans.contains(holder.service);
         const bool own = holder.service == step.stored;
         if (orphan && plan->prune) {
-          // This applies even in mode host, where the new tasks would wait for the old tasks.
+          // Remove the orphan first even if the port is in mode host. Otherwise the new tasks would
+          // wait for the orphan's tasks to free the port.
           step.displaces.insert(holder.service);
         } else if (own || (!holder.ingress && !IsIngressPort(port))) {
           if (!own || step.action != Action::kReplace) continue;

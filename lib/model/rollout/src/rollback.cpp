@@ -69,7 +69,8 @@ bool WriteSameData(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
 }
 
 // A rollback moves no data, so folders keep their present node. After a restore, the project's
-// folders may be on another node than before. Their labels have the form NODE:/PATH.
+// folders may be on another node than before. The service's label for each mounted folder has the
+// value NODE:/PATH.
 void KeepNodeOfFolders(const pb::ServiceSpec& now, pb::ServiceSpec* kept) {
   for (auto& [key, value] : *kept->mutable_annotations()->mutable_labels()) {
     const auto present = now.annotations().labels().find(key);
@@ -98,7 +99,8 @@ void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, S
   }
 }
 
-// Plans a service that the target release does not have. It is removed, unless it is spared.
+// Plans a service that the target release does not have. It is removed, unless the plan lists it as
+// spared (left unchanged).
 void PlanExtraService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
   // Spare migrations: if they were removed, the next deployment would run them again.
   if (jobs::RunsOnce(service.spec()) || facts.completed.contains(service.id()))

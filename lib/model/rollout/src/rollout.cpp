@@ -76,7 +76,8 @@ Rollout::Rollout(api::ReleasePlan plan, const std::set<std::string>& failing)
 }
 
 void Rollout::Advance() {
-  // Stop early: the rollback would only have to undo any further writes.
+  // An atomic release is rolled back after a failure. So stop at the first failure, because any
+  // further writes would only have to be undone.
   if (plan_.atomic() && !result_.ok()) Finish();
   if (done_ || !earlier_runs_.empty()) return;
   while (writes_.empty() && !ready_.empty()) Begin(ready_.extract(ready_.begin()).value());

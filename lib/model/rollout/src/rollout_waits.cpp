@@ -96,7 +96,8 @@ Result<bool> Rollout::Assess(const Observation& seen, const Wait& wait) {
   const Progress& progress = wait.tracker.progress();
   const std::string& failure = wait.tracker.failure();
   const Stage stage = wait.tracker.stage();
-  // A global service wants no task until the orchestrator has seen it, so let that state settle.
+  // A new global service wants 0 tasks until the orchestrator has seen it. So accept 0 wanted tasks
+  // only once that state has lasted a while.
   const Stage usable =
       progress.wanted == 0 ? Stage::kSettled : UsableStage(plan_.steps(wait.step).spec());
   const bool over = !failure.empty() || stage >= (plan_.wait() ? Stage::kSettled : usable);

@@ -24,8 +24,8 @@ Rollout::Call ControlCall(const char* method, Request request) {
 bool IsAlreadyWritten(const api::ReleasePlan::Step& step, const pb::Service& service) {
   if (service.id() != step.stored().id()) return true;
   if (service.spec_version().index() == step.stored().spec_version()) return false;
-  // The autoscaler also changes the version. If in doubt, a service is written twice, but a job is
-  // never run twice.
+  // A new version proves nothing, because the autoscaler also changes it. So compare the
+  // specifications. A job counts as written in any case, because it must never run twice.
   return IsJob(service.spec()) || SameMeaning(service.spec(), step.spec());
 }
 

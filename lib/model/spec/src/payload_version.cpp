@@ -105,7 +105,7 @@ std::vector<VersionWrite<Object>> WritesToDeploy(const std::vector<Object>& all,
     const bool as_version = own_name != name;
     VersionWrite<Object> out{existing, wanted};
     pb::Annotations& annotations = *out.spec.mutable_annotations();
-    // A name with one version needs no labels.
+    // A secret or config that has only one version needs no labels.
     if (!as_version && latest.empty()) return out;
     const bool current = existing != nullptr && !latest.empty() && DeployedAt(*existing) == latest;
     (*annotations.mutable_labels())[kDeployedLabel] = current ? latest : stamp;

@@ -63,9 +63,10 @@ bool WaitsForAnotherExecutor(const pb::Service& service, const Task& task) {
 
 bool IsAllocated(const Task& task) { return task.endpoint && task.status.state >= pb::PENDING; }
 
-// Whether the task has a mesh port for exactly the target ports of the service's domains, and was
-// created with a domain label. A task that was created before its service had domains may be on a
-// node that cannot serve them.
+// A mesh port is the internal port at which the gateway reaches a port of the tasks (mesh/ports.h).
+// Returns whether the task has a mesh port for exactly the target ports of the service's domains,
+// and was created with a domain label. A task that was created before its service had domains may
+// be on a node that cannot serve them.
 bool HasTargetsOfDomains(const pb::ServiceSpec& spec, const Task& task) {
   if (!IsAllocated(task)) return true;
   const auto targets = domains::TargetsOf(spec);
@@ -80,7 +81,8 @@ bool HasTargetsOfDomains(const pb::ServiceSpec& spec, const Task& task) {
 bool HasPortsOfDomains(const pb::Service& service, const Task& task) {
   const mesh::MeshPorts ports = mesh::MeshPortsOf(service.endpoint());
   if (ports.empty() || !IsAllocated(task)) return true;
-  // In these two cases the allocator is about to change the ports.
+  // The allocator chooses new ports if the domains' protection (password or allowed addresses) has
+  // grown, or has been removed. Only growth makes the task outdated now.
   if (const auto known = domains::ProtectionOfPorts(service.endpoint())) {
     const domains::Protection wanted = domains::ProtectionOf(service.spec());
     if (!known->Covers(wanted)) return false;

@@ -11,7 +11,8 @@ namespace {
 
 constexpr int kFirstEngineWithVolumes = 23;
 
-// Whether every manager is a swarmd, which the cluster's label for fast election timing implies.
+// Whether every manager is a swarmd. The cluster's label for fast election timing shows this,
+// because it is never set while a manager is a Docker Engine.
 bool OnlySwarmdManages(const Reader& reader) {
   const auto clusters = reader.Find<pb::Cluster>(By::Name(base::kClusterName));
   if (!clusters.ok() || clusters->empty()) return false;

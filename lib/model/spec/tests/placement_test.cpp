@@ -108,7 +108,7 @@ TEST_F(PlacementWarningsTest, RunsWithoutOverlayOnlyAsAContainerAndIfNoNodeHasOv
   EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_));
   spec_.clear_endpoint();
   AddNode("away", "docker", true).mutable_status()->set_state(pb::NodeStatus::DOWN);
-  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "that node may come back";
+  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "the down node with overlay may return";
 }
 
 }  // namespace

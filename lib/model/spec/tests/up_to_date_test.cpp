@@ -19,6 +19,7 @@ struct ServiceAndTask {
   // Gives the task the service's current specification.
   void Sync() { task.spec = std::make_shared<const pb::TaskSpec>(service.spec().task()); }
   pb::TaskSpec& wanted() { return *service.mutable_spec()->mutable_task(); }
+  // "Dirty" is SwarmKit's word for a task that is outdated and must be replaced.
   bool Dirty(const pb::Node* node = nullptr) { return !IsUpToDate(service, task, node); }
 
   pb::Service service;
@@ -160,16 +161,16 @@ TEST(UpToDateTest, OnlyThePortsOfDomainsConcernTasks) {
 
   label = "a.example:80";
   (*annotations.mutable_labels())["swarm.domain.allow"] = "::1";
-  EXPECT_FALSE(p.Dirty()) << "an earlier release has chosen the port";
+  EXPECT_FALSE(p.Dirty()) << "an older leader recorded no protection for the mesh port";
   domains::SetProtectionOfPorts({}, p.service.mutable_endpoint());
-  EXPECT_TRUE(p.Dirty()) << "the allocator is about to choose another port";
+  EXPECT_TRUE(p.Dirty()) << "more protection needs a new mesh port";
   domains::SetProtectionOfPorts({.allow = true}, p.service.mutable_endpoint());
   EXPECT_FALSE(p.Dirty());
 
   p.service.mutable_spec_version();
   p.task.has_spec_version = true;
   mesh::SetMeshPorts({}, endpoint.get());
-  EXPECT_TRUE(p.Dirty()) << "an earlier release has made the task";
+  EXPECT_TRUE(p.Dirty()) << "an older leader created the task without mesh ports";
   p.task.status.state = pb::NEW;
   EXPECT_FALSE(p.Dirty());
 }

@@ -52,7 +52,8 @@ TEST_F(VolumesMayChangeTest, RefusedUntilANewManagerReportsItsVersion) {
   EXPECT_TRUE(CheckVolumesMayChange(*world_.view(), "m1").ok());
 }
 
-// A swarmd reports the version of the engine on which it runs containers.
+// A swarmd reports the version of the engine on which it runs containers, which must not count.
+// Fast election timing shows that all managers run swarmd.
 TEST_F(VolumesMayChangeTest, AllowedIfAllManagersRunSwarmd) {
   SetTiming(consensus::kTimingFast);
   AddManager("m1", "20.10.24");

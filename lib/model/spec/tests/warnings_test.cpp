@@ -10,7 +10,7 @@ TEST(WarningsTest, WarnOfARestartLimitThatIsNeverReached) {
   EXPECT_EQ(WarningAbout(spec), "");
   auto& policy = *spec.mutable_task()->mutable_restart();
   policy.set_max_attempts(3);
-  EXPECT_EQ(WarningAbout(spec), "") << "all restarts count";
+  EXPECT_EQ(WarningAbout(spec), "") << "without a window, all restarts count towards the limit";
   policy.mutable_window()->set_seconds(15);
   EXPECT_TRUE(WarningAbout(spec).starts_with(
       "the service may be restarted forever: 3 restarts, each 5s after"))

@@ -136,7 +136,8 @@ class Judgement {
     }
   }
 
-  // Tasks that are kept on unreachable nodes do not count as missing: no other node can take them.
+  // Counts only nodes that are up. A global service's task on an unreachable node does not count as
+  // missing, because no other node can take it.
   std::uint64_t NodesWithLiveTasks() {
     if (tasks_.live == counts().running) return tasks_.live_by_node.size();
     const auto is_up = [this](const auto& node) { return running_.IsUp(node.first); };
@@ -309,7 +310,7 @@ class Judgement {
     const bool was_done = tasks_.completed_slots.contains({last->slot, ""});
     if (!is_global_ && was_done && counts().completed > 0) --counts().completed;
     // The desired state SHUTDOWN shows that the orchestrator has handled the failure. If the slot
-    // is still empty then, it was given up.
+    // is still empty then, the restart policy has given the slot up.
     if (!out_.given_up && last->desired_state == pb::SHUTDOWN && HasEmptySlot())
       out_.given_up = last;
   }

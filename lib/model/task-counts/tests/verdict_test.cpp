@@ -1,4 +1,4 @@
-// The verdicts on services, as a monitor gives them, in virtual time.
+// Tests the verdicts on the health of services, read through a Monitor, in virtual time.
 #include "task_counts/verdict.h"
 
 #include <gtest/gtest.h>

@@ -12,8 +12,8 @@ bool HasZstd(int file);
 
 class Decompressor {
  public:
-  // If `grows` is true, the file is still being downloaded, and AwaitDownload decides where it
-  // ends.
+  // If `grows` is true, the file is still being downloaded, so reads wait at its end until the
+  // download is complete (AwaitDownload in progress.h).
   static std::unique_ptr<Decompressor> Open(int file, bool grows);
 
   virtual ~Decompressor() = default;

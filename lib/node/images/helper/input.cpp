@@ -34,7 +34,8 @@ std::string Input::Digest() {
   return hash_.Finish();
 }
 
-// Pads the input to whole blocks for libarchive. Some writers stop at the last file's last byte.
+// Pads the input to whole blocks for libarchive, because some tar writers stop at the last file's
+// last byte.
 std::string_view TarReader::Feed() {
   if (!replay_.empty()) return std::exchange(replay_, {});
   chunk_start_ += static_cast<std::int64_t>(chunk_.size());

@@ -19,7 +19,7 @@ namespace swarm::images::helper {
 // The uncompressed bytes of a file.
 class Input {
  public:
-  // See Decompressor::Open.
+  // `grows` is true if the file is still being downloaded. Reads then wait for more data.
   explicit Input(int file = STDIN_FILENO, bool grows = false)
       : decompressor_(Decompressor::Open(file, grows)) {}
 

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kWhiteoutPrefix = ".wh.";
 constexpr std::string_view kOpaqueMarker = ".wh..wh..opq";
-// Paths stay well below PATH_MAX, because the store prepends its own folder when it removes a
+// Paths stay well below PATH_MAX, because the image store prepends its own folder when it removes a
 // layer.
 constexpr std::size_t kLongestPath = 3072;
 constexpr std::ptrdiff_t kDeepestPath = 256;

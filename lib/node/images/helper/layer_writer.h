@@ -41,10 +41,10 @@ class LayerWriter {
   std::uint64_t bytes_ = 0;
   // Caches the last argument of MakeFolders and its result. It is reset when an entry is replaced.
   std::optional<std::pair<std::string, std::string>> last_folder_;
-  // These three are applied after the last entry. Implicit folders (those without an entry) copy
-  // their attributes from lower layers, which may not be unpacked yet. Whiteouts must hide only
-  // files of lower layers, wherever they stand in the archive. Times of folders would be changed by
-  // each later entry.
+  // The three containers below are applied only after the last entry, each for its own reason.
+  // Implicit folders (those without an entry) copy their attributes from lower layers, which may
+  // not be unpacked yet. Whiteouts must hide only files of lower layers, wherever they stand in the
+  // archive. Times of folders would be changed by each later entry.
   std::set<std::string> implicit_folders_;
   std::set<std::string> whiteouts_;
   std::map<std::string, timespec> folder_times_;

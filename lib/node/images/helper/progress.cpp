@@ -12,7 +12,8 @@ namespace swarm::images::helper {
 
 bool AwaitDownload() {
   constexpr int kMilliseconds = 5;
-  // poll reports POLLHUP without being asked, even while the layers' names are still unread.
+  // The image store closes its end of the socket when the download is complete. poll reports that
+  // as POLLHUP without being asked, even if the socket still has unread data.
   pollfd store{kHelperProgress, 0, 0};
   return poll(&store, 1, kMilliseconds) <= 0;
 }

@@ -1,4 +1,4 @@
-// What the store tells swarm-unpack while a layer is unpacked. See helper_protocol.h.
+// What the image store tells swarm-unpack while a layer is unpacked. See helper_protocol.h.
 #pragma once
 
 #include <string>

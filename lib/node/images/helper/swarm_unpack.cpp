@@ -110,7 +110,8 @@ void Split(std::uint64_t reserve, const std::string& path) {
 }
 
 int Run(const std::vector<std::string>& arguments) {
-  // Die with the parent, because the store's next start removes the folder that this process fills.
+  // Die with the parent, because the image store's next start removes the folder that this process
+  // fills.
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   umask(0);
   const std::size_t count = arguments.size();

@@ -2,8 +2,8 @@
 //
 // Each fact is a file of its own, so that removing one needs no space on a full disk:
 //   images/<manifest>  the digests of the indexes that lead to the manifest; mtime is the last use
-//   names/<hash>       a name, with the fields of its struct Name
-//   leases/<task>      a symbolic link that names a manifest
+//   names/<hash>       an image name, with the fields of struct Name
+//   leases/<task>      a symbolic link to the manifest digest of the image that the task uses
 //
 // The other platforms of an index have no records. They stay as long as the index does.
 #pragma once

@@ -23,11 +23,12 @@ Status Disk::Open() {
   }
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(folder_, 0700));
   SWARM_ASSIGN_OR_RETURN(lock_, files_.Open(Path("lock"), {OpenMode::kCreate, 0600, true}));
-  // Layers hold programs with set-id bits, which no user of the machine may reach.
+  // The folders are private, because layers hold setuid programs that no user of the machine may
+  // reach.
   for (const char* part : {"blobs", "images", "l", "layers", "leases", "names", "partial", "tmp"}) {
     SWARM_RETURN_IF_ERROR(files_.CreateDirectory(Path(part), 0700));
   }
-  // Keep the folder itself, because a full disk may have no space to create it again.
+  // Empty tmp but keep the folder itself, because a full disk may have no space to create it again.
   SWARM_ASSIGN_OR_RETURN(const auto left, files_.List(Path("tmp")));
   for (const std::string& name : left) SWARM_RETURN_IF_ERROR(files_.RemoveAll(Path("tmp", name)));
   return files_.SyncDirectory(folder_);

@@ -1,4 +1,4 @@
-// The store's folder, and the space on its disk.
+// The image store's folder, and the space on its disk.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Runs swarm-unpack.
+// Runs swarm-unpack, the program that reads and writes archives for the image store.
 #pragma once
 
 #include <sys/types.h>

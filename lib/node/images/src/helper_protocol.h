@@ -1,4 +1,4 @@
-// How the store and swarm-unpack talk to each other.
+// How the image store and swarm-unpack talk to each other.
 //
 //   swarm-unpack unpack RESERVE FOLDER ARCHIVE PARTIAL
 //       Unpacks a layer into the empty FOLDER. Prints the digest of the uncompressed archive and

@@ -1,7 +1,7 @@
 // Manages unpacked layers. The content of a layer's folder depends on the layers below it (hard
 // links, the modes of implicit folders), so a layer is identified by its chain id, the digest of
-// the whole stack. layers/<chain id> is a symbolic link to the text "<folder in l/> <bytes>". The
-// link is created last.
+// the whole stack. A layer's files are in a folder below l/. Once they are complete, the layer gets
+// its record: the symbolic link layers/<chain id>, whose target is the text "<folder> <bytes>".
 #pragma once
 
 #include <cstdint>

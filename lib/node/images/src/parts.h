@@ -42,7 +42,7 @@ struct Parts {
   Catalog catalog;
   Collector collector;
   Remote remote;
-  KeyedLocks downloading;  // by digest; imports lock full names
+  KeyedLocks downloading;  // downloads lock a digest, and imports an image's full name
   Workers downloads;
 };
 

@@ -34,8 +34,8 @@ Result<ImagePtr> Pull::Run() {
     pins_.clear();
     parts_.collector.Sweep();
   }
-  // Fall back to the cluster's image here too, because a rate-limiting registry still resolves the
-  // tag, and refuses only the manifest.
+  // If the download has failed, fall back to the image that the cluster already has. This is needed
+  // because a rate-limiting registry still resolves the tag, and refuses only the manifest.
   const bool fall_back = IsRetryable(image.status()) && !IsDiskFull(image.status()) && fallback_ &&
                          fallback_->name.digest != target.name.digest;
   if (!fall_back) return image;
@@ -130,7 +130,7 @@ Result<ImagePtr> Pull::Obtain(Target target) {
   Pin(image->Digests());
   Pin(image->chain_ids);
   SWARM_RETURN_IF_ERROR(FetchAndUnpackLayers(*image, target.sources));
-  // An image that the catalog has under this digest needs no further name.
+  // If the name was resolved to an image that the catalog already has, there is nothing to add.
   const bool recorded = !target.name.manifest.empty() && parts_.catalog.Get(image->manifest);
   target.name.manifest = image->manifest;
   if (!recorded || request_.platforms.size() > 1)

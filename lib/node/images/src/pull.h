@@ -41,8 +41,8 @@ class Pull : public std::enable_shared_from_this<Pull> {
   // [blocking] Call it only once.
   Result<ImagePtr> Run();
   void Cancel() { stop_.request_stop(); }
-  // Sets the task on whose behalf other nodes are asked. They serve an image only for a task that
-  // needs it.
+  // Sets the task on whose behalf other nodes are asked. Those nodes serve an image only for a task
+  // that needs it.
   void AskPeersFor(Peers::Request task);
   std::string Progress() const;
   // Call it after Run has succeeded. A download thread may hold this object a little longer, and

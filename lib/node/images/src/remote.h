@@ -1,4 +1,4 @@
-// Blocking calls to registries and to other nodes, for the store's worker threads.
+// Blocking calls to registries and to other nodes, for the image store's worker threads.
 #pragma once
 
 #include <memory>

@@ -25,7 +25,8 @@ constexpr std::size_t kMostArchivesAtOnce = 2;
 constexpr Duration kFirstProgress = std::chrono::milliseconds(300);
 constexpr Duration kProgressPeriod = std::chrono::seconds(1);
 constexpr Duration kCollectionPeriod = std::chrono::minutes(1);
-// After resolving a name has timed out, later tasks skip that wait for this long.
+// After resolving a name has timed out, later tasks do not ask the same registry or peers about
+// that name for this long.
 constexpr Duration kReuseAfterTimeout = std::chrono::minutes(1);
 
 enum class Acquisition : std::uint8_t { kUnpacked, kPacked, kFromRegistry };

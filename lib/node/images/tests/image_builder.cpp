@@ -29,7 +29,7 @@ class Writer {
   Writer(int format, int filter) {
     archive_write_set_format(archive_.get(), format);
     archive_write_add_filter(archive_.get(), filter);
-    // The same input gives the same digest.
+    // Omit the timestamp, so that the same input gives the same digest.
     if (filter == ARCHIVE_FILTER_GZIP)
       archive_write_set_options(archive_.get(), "!timestamp,compression-level=1");
     archive_write_set_bytes_in_last_block(archive_.get(), 1);

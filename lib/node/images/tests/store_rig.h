@@ -1,4 +1,4 @@
-// A store in a temporary folder, with calls that wait for their results.
+// An image store in a temporary folder, with calls that wait for their results.
 #pragma once
 
 #include <gmock/gmock.h>

@@ -267,7 +267,8 @@ TEST_F(UnpackTest, ReadsEveryMemberOfGzipAndRefusesDamage) {
   EXPECT_THAT(unpack(packed + std::string(100, '\0')), Succeeds());
 }
 
-// On arm64, ISA-L before 2.32 mistakes such a block for the last if it checks the trailer itself.
+// On arm64, ISA-L before 2.32 mistakes a block that ends just behind the output buffer for the last
+// block, if it checks the trailer itself.
 TEST_F(UnpackTest, ReadsGzipWhoseBlockEndsJustBehindTheBuffer) {
   const std::string noise = Noise(20'000, 1);
   const std::string content = std::string(256 << 10, '\0') + "x" + noise;
@@ -334,7 +335,7 @@ TEST_F(UnpackTest, NoArchiveReachesOutsideOfItsFolder) {
   EXPECT_EQ(StatusOf(outside / "secret").st_nlink, 1U);
   EXPECT_EQ(ModeAndOwner(outside.path()) + ModeAndOwner(outside / "secret"), before);
 
-  // Other images share the lower layer.
+  // Writing over a hard link must not change the lower layer, which other images share.
   const auto image = Unpack({Tar({{"a", "lower"}}), Tar({{"b", "a", kHardLink}, {"b", "upper"}})});
   ASSERT_THAT(image, Succeeds());
   EXPECT_EQ(ReadText(image->layers[0] + "/a"), "lower");

@@ -11,7 +11,7 @@
 namespace swarm::images {
 namespace {
 
-// A group stands for a registry, and its work for pulls.
+// In the image store, a group is a registry, and its jobs are the pulls from that registry.
 TEST(WorkersTest, AGroupThatHangsLeavesThreadsForOthers) {
   const auto runtime = MakeRuntime();
   std::promise<void> release;

@@ -1,4 +1,5 @@
-// plan.cpp encodes the requests.
+// Sends and receives the messages of access_protocol.h. EncodeAccessRequest and DecodeAccessRequest
+// are in plan.cpp.
 #include "supervisor/access_protocol.h"
 
 #include <sys/socket.h>

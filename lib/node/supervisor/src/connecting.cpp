@@ -30,7 +30,7 @@ void ProcessController::ConnectAndAwait(const ProcessView& view) {
 void ProcessController::OnConnected(const Result<ConnectedTask>& connected) {
   const Status status = network_->Take(connected, folder_);
   if (status.ok()) return Await(Then::kHealthy, InspectProcess());
-  // The command keeps waiting for its network.
+  // After a temporary error, leave the command waiting for its network, and have the agent retry.
   if (status.code() == Code::kUnavailable) return Finish(StepResult::Retry(status));
   const ProcessView view = InspectProcess();
   KillTask(view.record);

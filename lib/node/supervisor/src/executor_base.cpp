@@ -108,7 +108,8 @@ Result<std::unique_ptr<Controller>> ExecutorBase::NewController(
   }
   auto controller = Control(task, std::move(dependencies));
   if (controller.ok()) return std::unique_ptr<Controller>(*std::move(controller));
-  // The task may still run from before a change of the settings. The agent reports it as failed.
+  // The refused task may still run from before a change of the node's settings. Stop and remove it,
+  // because the agent will report it as failed.
   core_->Dismiss(id);
   return controller.status();
 }

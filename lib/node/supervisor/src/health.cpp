@@ -7,8 +7,9 @@ namespace swarm::supervisor {
 std::int64_t Health::next() const {
   constexpr std::int64_t kShortestPause = 200'000'000;
   constexpr std::int64_t kLongestPause = 5'000'000'000;
-  // The pause between extra probes is an eighth of the task's age. That bounds the delay with which
-  // the task is found healthy.
+  // Until the first success, extra health probes run between the regular probes. The pause between
+  // them is an eighth of the task's age. That bounds the delay with which the task is found
+  // healthy.
   const std::int64_t pause = std::clamp((last_ - started_) / 8, kShortestPause, kLongestPause);
   return was_healthy_ ? next_ : std::min(next_, last_ + pause);
 }

@@ -8,7 +8,7 @@ namespace {
 void MergeCommand(const images::ImageConfig& image, pb::ContainerSpec* spec) {
   if (spec->command_size() == 0) {
     spec->mutable_command()->Assign(image.entrypoint.begin(), image.entrypoint.end());
-    // The image's arguments belong to its own entrypoint.
+    // The image's CMD applies only together with the image's own entrypoint.
     if (spec->args_size() == 0) spec->mutable_args()->Assign(image.cmd.begin(), image.cmd.end());
   }
   // A single empty string asks for no entrypoint.

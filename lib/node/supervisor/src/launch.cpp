@@ -29,8 +29,9 @@ Result<LaunchedHelper> Launch(const std::string& helper, const std::string& fold
   if (!input || !out.messages) {
     return Status(Code::kResourceExhausted, WithErrno("cannot hand a task to " + helper));
   }
-  // The helper inherits the lock, so the next swarmd sees this start even if this swarmd is killed
-  // before the helper runs. If another start holds the lock, the helper notices that and exits.
+  // The helper program, which becomes the supervisor, inherits the folder's lock. So the next
+  // swarmd sees this start even if this swarmd is killed before the helper runs. If another start
+  // holds the lock, the helper notices that and exits.
   const base::Fd lock = OpenLock(folder);
   if (!lock) return Status(Code::kUnknown, WithErrno("cannot open " + folder + "/lock"));
   (void)TakeLock(lock);

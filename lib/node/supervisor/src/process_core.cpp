@@ -26,7 +26,8 @@ constexpr Duration kEmptyGroupGrace = std::chrono::seconds(10);
 // or waits for a file server.
 constexpr std::int64_t kLaunchWaitNanos = 5'000'000'000;
 
-// Killing the child is harmless: it only waits for the supervisor, which goes on without it.
+// Kills the launch's foreground process if it has not exited by the deadline. That is harmless: the
+// process only waits for the supervisor, which goes on without it.
 void KillIfLate(std::int32_t child, std::int64_t deadline) {
   const std::int64_t left = std::max<std::int64_t>(deadline - SteadyNanos(), 0) / 1'000'000;
   const base::Fd process(static_cast<int>(syscall(SYS_pidfd_open, child, 0)));

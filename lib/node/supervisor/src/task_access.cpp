@@ -1,4 +1,5 @@
-// The controller's side of swarm/task_access.h.
+// The part of ProcessController that gives access to a running task: exec, file copies, ports,
+// signals and usage (swarm/task_access.h).
 #include <fcntl.h>
 
 #include <csignal>

@@ -16,7 +16,8 @@
 namespace swarm::supervisor {
 namespace {
 
-// Finds the helper program's processes for a folder, by their command lines.
+// Finds the processes of the helper program (the supervisor's executable) for a task's folder, by
+// their command lines.
 std::vector<std::int32_t> FindHelpers(const std::string& folder) {
   const std::string argument = std::string(1, '\0') + folder + std::string(1, '\0');
   std::vector<std::int32_t> out;

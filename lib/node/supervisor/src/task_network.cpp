@@ -28,8 +28,8 @@ std::string MachineResolvConf() {
   return behind.empty() ? text : behind;
 }
 
-// Returns a fallback for networks that name no host address. A machine answers at each of its
-// addresses on every interface, so any address will do.
+// Returns the address for `host-gateway` if the network plugin provides none. A machine answers at
+// each of its addresses on every interface, so any address will do.
 std::string FirstMachineAddress() {
   ifaddrs* all = nullptr;
   if (getifaddrs(&all) != 0) return "";

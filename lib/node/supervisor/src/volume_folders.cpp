@@ -225,7 +225,8 @@ void VolumeFolders::PlaceImport(const std::string& name, Function<void(Result<Im
 
 void VolumeFolders::RegisterImport(const NodeVolume& volume, Done done) {
   const auto old = ReadRecord(volume.name());
-  // A volume without a record takes its creation time from the folder that is being replaced.
+  // Write the record even for an existing volume. If it has no record file yet, its creation time
+  // comes from its folder, which the import is about to replace.
   const Status written = old.ok() ? WriteRecord(*old) : WriteFirstRecord(volume);
   done(written.ok() ? RemoveFillMarker(volume.name()) : written);
 }

@@ -1,4 +1,4 @@
-// A task's setup as one text, for tests that compare two of them.
+// A task's setup as one text, for tests that compare two setups.
 #pragma once
 
 #include <string>

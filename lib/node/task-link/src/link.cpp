@@ -11,7 +11,7 @@ namespace swarm::task_link {
 namespace {
 
 // The most unacknowledged bytes that the other end may send. It may begin its largest frame when
-// the window is almost full, and then add its outcome.
+// the window is almost full, and then add the final frame, which carries the outcome.
 constexpr std::size_t kMaxOwed = kWindow + kMaxMessageBytes + std::size_t{32} * 1024;
 // Credit is returned only in amounts of at least this size, to save frames. That cannot stall a
 // sender, which waits only when a whole window is outstanding.

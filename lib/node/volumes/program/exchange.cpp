@@ -89,7 +89,8 @@ class FolderExchange {
       steps_.push_back({fresh.Path(), old.Path(), other});
       return OutcomePacket(Code::kOk);
     }
-    // In this order, the former files are never only in a temporary folder.
+    // A direct rename is impossible, so swap through copies. The old files reach `fresh` before
+    // `old` is replaced, so they never exist only in a temporary folder.
     std::string kept;
     std::string outcome = CopyBeside(old, parent_, &kept);
     steps_.push_back({kept, fresh.Path(), volume});

@@ -81,7 +81,8 @@ std::string ExtentsOf(int file, off_t size) {
   return out;
 }
 
-// Returns the space to allot to a staged file. A large file can grow a little without a new copy.
+// Returns the space to allot to a file's copy in the staging file. A large file can grow a little
+// without a new copy.
 off_t CapacityFor(off_t size) {
   return size < kCloneAlignment ? size : static_cast<off_t>(std::bit_ceil<std::uint64_t>(size));
 }

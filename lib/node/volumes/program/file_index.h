@@ -13,8 +13,8 @@ namespace swarm::volumes::program {
 
 class FileIndex {
  public:
-  // `work` is a new folder for the list. `since` is a result of next_since(), or 0. If `stages` is
-  // false, no file is copied.
+  // `work` is a new folder for the list. `since` is the last backup's next_since(), or 0 if every
+  // file counts as changed. If `stages` is false, no file is copied.
   FileIndex(std::string source, std::string work, std::int64_t since, bool stages);
 
   // Runs one pass, possibly in a child process. Tasks may write during every pass but the last.

@@ -1,5 +1,6 @@
 // An import fills a temporary folder, syncs it, and renames it. If swarmd is killed, the import
-// only deletes that folder and exits. If the import is killed too, the next sweep deletes it.
+// only deletes that folder and exits. If the import is killed too, the next cleanup (Sweep) deletes
+// that folder.
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -62,8 +63,8 @@ bool HasMountBelow(const std::filesystem::path& path) {
              .find(" " + base::Join(base::Split(real, ' '), "\\040") + "/") != std::string::npos;
 }
 
-// rm copes with any depth, but would empty a bind mount of the same disk. Such a tree stays until
-// a sweep finds it unmounted.
+// Runs rm, which copes with any depth. But rm would also empty a bind mount of the same disk, so a
+// tree with a mount is left until a later sweep finds it unmounted.
 void DeleteTree(const std::string& path) {
   if (HasMountBelow(path)) return;
   const pid_t rm =

@@ -41,8 +41,8 @@ std::uint64_t DiskBytesOf(std::span<const std::string> folders);
 bool HasMountBelow(const std::filesystem::path& path);
 void DeleteTree(const std::string& path);
 
-// Takes a snapshot and holds it. If `changed_since` has a number for each source, it builds a
-// FileIndex instead of a full copy.
+// Takes a snapshot of the folders `sources`, and keeps it until swarmd ends the operation. If
+// `changed_since` has a number for each source, it builds a FileIndex instead of a full copy.
 void HoldSnapshot(const std::string& parent, const std::string& id,
                   std::chrono::milliseconds max_pause, std::span<const std::string> sources,
                   std::span<const std::string> changed_since = {});

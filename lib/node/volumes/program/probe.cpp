@@ -78,7 +78,8 @@ bool Has(const fs::path& folder, const char* name) {
   return ::access((folder / name).c_str(), F_OK) == 0;
 }
 
-// Returns the flag for FolderProbe.DatabaseUse.
+// Returns the flag that says how likely a server uses the databases (FolderProbe.DatabaseUse).
+// Appends the processes outside of tasks that can write to them to `writers`.
 std::string DatabaseFlags(const fs::path& root, const std::vector<fs::path>& databases,
                           std::string* writers) {
   if (databases.empty()) return "";

@@ -1,5 +1,6 @@
-// A snapshot is a temporary folder with a copy or an index of each volume. This process owns it and
-// the pause, and leaves all reading to children, which it can kill.
+// A snapshot is a temporary folder with a copy or an index of each volume. The last pass of copying
+// runs while the volumes' tasks are paused. This process owns the folder and the pause, and leaves
+// all reading to children, which it can kill.
 #include <linux/fs.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -134,7 +135,7 @@ void HoldSnapshot(const std::string& parent, const std::string& id, milliseconds
   if (IsOk(outcome) && mkdirat(folder.get(), "whole", 0700) != 0)
     outcome = ErrorPacket(errno, "write to " + path);
   if (IsOk(outcome) && base::WriteAll(1, snapshot.Report())) (void)ReceivePacket(kControlSocket);
-  // Remove the marker first, or a reader would take the remains for a complete snapshot.
+  // Remove the marker `whole` first, or a reader would take the remains for a complete snapshot.
   unlinkat(folder.get(), "whole", AT_REMOVEDIR);
   flock(folder.get(), LOCK_EX);
   DeleteTree(path);

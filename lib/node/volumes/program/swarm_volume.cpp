@@ -12,7 +12,8 @@
 //   note LIST CHANGE...   appends records to the file LIST, and prints them. "+PATH" adds a folder,
 //                         "?PATH" adds it if it does not exist, and "-PATH" removes it
 //
-// These carry out the actions of node_volumes.proto. N is the position of a snapshot's folder.
+// The following operations carry out the actions of node_volumes.proto. N is the position of FOLDER
+// among the snapshot's folders.
 //
 //   snapshot PARENT ID MAX_PAUSE_MS FOLDER...
 //   index PARENT ID MAX_PAUSE_MS CHANGED_SINCE... FOLDER...
@@ -21,8 +22,8 @@
 //   exchange PARENT FOLDER FOLDER...
 //   exchange_part or exchange_check PARENT PART FOLDER FOLDER...
 //
-// It goes to the background at once, so swarmd never waits for it. volumes/helper_protocol.h says
-// how it reports its outcome.
+// The program goes to the background at once, so swarmd never waits for it.
+// volumes/helper_protocol.h says how it reports its outcome.
 #include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>

@@ -58,7 +58,8 @@ class HelperChannel final : public task_io::Channel {
       if (size > 0) return Data({buffer, static_cast<std::size_t>(size)});
       if (size < 0 && errno == EAGAIN) {
         waits.For(output_.get(), POLLIN);
-        // A snapshot sends kStaged before it writes any output.
+        // With `on_staged`, go on to read the control socket, because a snapshot sends kStaged
+        // there before it writes any output.
         if (!operation_.on_staged) return std::nullopt;
       } else {
         output_.Reset();

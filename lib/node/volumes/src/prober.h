@@ -1,4 +1,5 @@
-// Probes folders, and answers in time even if a network share hangs. Threading: [loop].
+// Finds out what folders hold, with the operation `probe` of swarm-volume, and answers in time even
+// if a network share hangs. Threading: [loop].
 #pragma once
 
 #include <set>

@@ -21,8 +21,8 @@ class SizeCache {
   SizeCache(Loop& loop, const Clock& clock, Helper& helper)
       : loop_(loop), clock_(clock), helper_(helper) {}
 
-  // Adds the sizes to the list of all volumes, and takes out each FOLDER that does not exist. It
-  // answers within a second.
+  // Adds the sizes to the list of all volumes, and takes out each bind-mounted folder (kind FOLDER)
+  // that does not exist. It answers within a second.
   void Complete(std::vector<NodeVolume> volumes, bool fresh, Listed done);
   // Measures the volume, without a time limit.
   void Measure(NodeVolume volume, Function<void(Result<NodeVolume>)> done);

@@ -27,7 +27,8 @@ std::string NamePart(const std::string& text) {
   return out;
 }
 
-// Stored data is found by this name, so the rule must never change.
+// Returns the end of the name of a slot's anonymous volume. Existing data is found by that name, so
+// its format must never change.
 std::string SlotSuffix(const NodeVolume::Slot& slot) {
   return "." + std::to_string(slot.number()) + "." + NamePart(CleanPath(slot.target()).substr(1)) +
          "." + base::FormatHex(base::Crc32c(slot.service_id() + slot.target()), 8);

@@ -17,7 +17,7 @@ class WaitingLogic final : public ComponentLogic {
 
   void Begin(const ViewPtr& view) override { BeginIfDue(view, false); }
 
-  // A cluster never returns to earlier defaults.
+  // Once created, `logic_` stays, because a cluster never returns to earlier defaults.
   void OnCommit(const Commit& commit) override {
     if (logic_) return logic_->OnCommit(commit);
     const auto of_cluster = [](const Event& event) { return event.table == Table::kCluster; };

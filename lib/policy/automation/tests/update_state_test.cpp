@@ -34,7 +34,7 @@ TEST(UpdateStateTest, FollowsTheStatus) {
 TEST(UpdateStateTest, ARecentChangeWithoutAStatusCountsAsAnUpdate) {
   EXPECT_EQ(UpdateStateOf(ChangedAgo(1s), kNow), UpdateState::kUnderWay);
   EXPECT_EQ(UpdateStateOf(ChangedAgo(6s), kNow), UpdateState::kNone);
-  // The change lies in the future, as after a wrong clock.
+  // The change lies in the future, as if the leader's clock had been wrong.
   EXPECT_EQ(UpdateStateOf(ChangedAgo(-1h), kNow), UpdateState::kNone);
 }
 

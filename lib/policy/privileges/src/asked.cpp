@@ -148,7 +148,7 @@ Asked AskedByCapability(std::string_view name) {
 }
 
 // A path may mean another folder on the node: templates are expanded there, ".." leads elsewhere,
-// and the kernel stops at a zero byte. Such a path is `open`.
+// and the kernel stops at a zero byte. Such a path needs the permission to mount any folder.
 Asked AskedByFolder(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   const bool open = HasTemplate(path) || path.find("/../") != path.npos || path.ends_with("/..") ||

@@ -60,8 +60,8 @@ google::protobuf::Message* MutableRequestIn(Write* write) {
   return field == nullptr ? nullptr : Write::GetReflection()->MutableMessage(write, field);
 }
 
-// In gRPC headers, a non-ASCII byte takes three bytes. The middle is cut, because the cause is at
-// the start of a message and the advice at its end.
+// The limit is low, because a non-ASCII byte takes three bytes in gRPC headers. The middle is cut,
+// because the cause is at the start of a message and the advice at its end.
 Status Shortened(const Status& error) {
   constexpr std::size_t kKept = 1000;
   const std::string& whole = error.message();

@@ -1,5 +1,5 @@
-// Describes the changes of a definition in the terms of the Compose file. Dry runs, histories, the
-// audit log and the web view all use this text.
+// Describes the changes of an object's specification in the terms of the Compose file. Dry runs,
+// histories, the audit log and the web view all use this text.
 // Threading: [any].
 #pragma once
 

@@ -29,8 +29,9 @@ struct Judgement {
   const Expression* missed = nullptr;  // the unsatisfied expression that set `fit`, or null
 };
 
-// Decides whether a node satisfies the expressions. `matches(i)` returns whether the pattern of
-// expression i matches, regardless of == or !=.
+// Decides whether a node satisfies the expressions. The result's `fit` is kIfNeeded if the node
+// misses only preferences. `matches(i)` returns whether the pattern of expression i matches,
+// regardless of == or !=.
 template <class Matches>
 Judgement Judge(const std::vector<Expression>& wanted, const Matches& matches) {
   Judgement out;

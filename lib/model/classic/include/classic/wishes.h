@@ -19,7 +19,7 @@ namespace pb = ::docker::swarmkit::v1;
 struct Wishes {
   std::vector<Expression> affinities;
   std::vector<Expression> constraints;
-  std::vector<std::vector<std::string>> whitelists;  // a node must be in each of them
+  std::vector<std::vector<std::string>> whitelists;  // a node must be in every list
 };
 
 // An environment entry, such as "constraint:node==n1", converted to an entry of a label's list.

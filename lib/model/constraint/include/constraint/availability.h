@@ -12,7 +12,8 @@ namespace swarm::constraint {
 
 // The engine label with which an executor tells its agent why it cannot run tasks.
 inline constexpr std::string_view kUnavailableLabel = "swarm.unavailable";
-// The agent tells the managers with an engine label of this prefix and the executor's name.
+// The agent passes that reason on to the managers in an engine label, whose key is this prefix
+// followed by the executor's name.
 inline constexpr std::string_view kUnavailablePrefix = "swarm.unavailable.";
 
 // An unavailable executor. The views point into the node's description.

@@ -25,10 +25,11 @@ class ExecutorNeed {
     kNone,
     kExecutor,    // the node lacks the named executor, or would ignore the task's labels
     kImages,      // the default executor would ignore the image
-    kPermission,  // the executor's `allow` lacks a privilege, a device or GPUs
+    kPermission,  // the executor's setting `allow` lacks a needed privilege, device or GPUs
   };
 
-  // `service` is null if the task has no service. For `images_required`, see RequiresImages.
+  // `service` is null if the task has no service. If `images_required` is true, a task that names
+  // no executor must run in its image, and not as a plain process (defaults::RequiresImages).
   ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service, bool images_required);
 
   // If empty, the node's default executor runs the task.

@@ -1,4 +1,5 @@
-// Which set of defaults a cluster has. docs/reference/compatibility.md lists the differences.
+// Which set of default behaviours a cluster has. The sets are called "defaults 1" to "defaults 3".
+// docs/reference/compatibility.md lists the differences.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -9,22 +10,23 @@
 namespace swarm::defaults {
 
 inline constexpr int kNewestDefaults = 3;
-// The cluster's label for defaults 3 and later. The label swarm.version stays at 2, because a
-// manager of release 0.2.0 reads any other value as 1, and would run containers as processes.
+// The cluster's label for defaults 3 and later. The older label swarm.version, which selects
+// defaults 1 or 2, stays at 2, because a manager of release 0.2.0 reads any other value as 1, and
+// would run containers as processes.
 inline constexpr std::string_view kDefaultsLabel = "swarm.defaults";
 
 // The engine label in which an agent reports the version of swarmd.
 inline constexpr std::string_view kAgentVersionLabel = "swarm.agent-version";
 
-// Returns the version of the cluster's defaults, or 1 if `cluster` is null.
+// Returns the number of the cluster's set of defaults, or 1 if `cluster` is null.
 int DefaultsOf(const pb::Cluster* cluster);
 int DefaultsOf(const Reader& store);
 // For use on a node. `node` is the copy that the agent receives from its manager and passes to
 // Executor::Configure.
 int DefaultsOf(const pb::Node& node);
 
-// Sets the version labels of a new cluster. `version` comes from the YAML file of the manager that
-// creates it.
+// Sets the labels that select the defaults of a new cluster. `version` comes from the YAML file of
+// the manager that creates it.
 void SetInitialDefaults(int version, pb::Cluster* cluster);
 // Writes the defaults into the copy of a node that its agent gets. That copy is never stored.
 void SetDefaults(int defaults, pb::Node* node);
@@ -74,7 +76,7 @@ bool ClusterRequiresImages(const Reader& store);
 // Whether the node is a Docker Engine, or a swarmd that does not know the newest defaults. False if
 // the node has no description, for example because it runs no agent.
 bool PredatesDefaults(const pb::Node& node);
-// Fails if the node predates the defaults and is a manager, or is about to become a manager.
+// Fails if PredatesDefaults is true for a node that is a manager, or is about to become a manager.
 Status CheckManagerKnowsDefaults(const pb::Node& node);
 
 }  // namespace swarm::defaults

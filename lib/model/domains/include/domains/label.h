@@ -42,7 +42,7 @@ const std::string* LabelOf(const pb::ServiceSpec& spec);
 // Like LabelOf, for a related label such as swarm.domain.allow.
 const std::string* RuleLabelOf(const pb::ServiceSpec& spec, const std::string& key);
 // Returns no routes if the label is absent or invalid (a Docker Engine accepts any value), if the
-// service is a job, or if its containers have the label swarm.network-mode.
+// service is a job, or if its containers have no network (the label swarm.network-mode).
 std::vector<Route> RoutesOf(const pb::ServiceSpec& spec);
 
 // Returns the task ports to which the service's domains lead. Each of them gets a port of the

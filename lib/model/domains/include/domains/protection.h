@@ -29,10 +29,11 @@ struct Protection {
 
 Protection ProtectionOf(const pb::ServiceSpec& spec);
 
-// Returns the protection for which the endpoint's mesh ports were chosen, or nothing if a leader of
-// an earlier release chose them. A service gets new mesh ports whenever it protects something that
-// was open. A proxy that has missed the change does not know the new ports, so it reaches no task
-// that has started since.
+// The gateway's proxy reaches a service's tasks at internal *mesh ports* (mesh/ports.h). This
+// returns the protection that the service had when its mesh ports were chosen, or nothing if a
+// leader of an earlier release chose them. A service gets new mesh ports whenever it protects
+// something that was open. A proxy that has missed the change does not know the new ports, so it
+// reaches no task that has started since.
 std::optional<Protection> ProtectionOfPorts(const pb::Endpoint& endpoint);
 void SetProtectionOfPorts(const Protection& protection, pb::Endpoint* endpoint);
 

@@ -14,7 +14,8 @@
 
 namespace swarm::fields {
 
-// Returns null unless the method exists and has rules. `path` is "/package.Service/Method".
+// Returns null unless the method exists and has the option `rules`. `path` is
+// "/package.Service/Method".
 const google::protobuf::MethodDescriptor* MethodWithRules(std::string_view path);
 inline const sdk::Rules& RulesOf(const google::protobuf::MethodDescriptor& method) {
   return method.options().GetExtension(sdk::rules);

@@ -17,8 +17,8 @@ enum class Secrecy {
   kUnlisted,  // not in the table, and so treated as kSecret
 };
 
-// Numbers, names and IDs are public. A field of a message type is public unless it is listed, and
-// the nested fields then have their own secrecy.
+// Numbers, names and IDs are public. A field of a message type is public unless the table lists it,
+// but each of its nested fields has its own secrecy.
 Secrecy SecrecyOf(const google::protobuf::FieldDescriptor& field);
 
 inline bool IsSecret(const google::protobuf::FieldDescriptor& field) {

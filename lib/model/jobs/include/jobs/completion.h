@@ -8,7 +8,8 @@ namespace swarm::jobs {
 
 // Unlike a restart policy, a label can be added and removed without replacing the running tasks.
 inline constexpr const char* kMayCompleteLabel = "swarm.may-complete";
-// Most servers exit with 0 when they are stopped. Such a task is not complete: it gets this error.
+// Most servers exit with 0 when they are stopped. A task that was stopped from outside is not
+// complete, so it gets this error despite its exit code.
 inline constexpr const char* kStoppedFromOutside = "task: stopped by a signal or with its engine";
 
 inline bool MayComplete(const ::docker::swarmkit::v1::Annotations& service) {

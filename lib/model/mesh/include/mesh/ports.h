@@ -16,7 +16,8 @@ namespace pb = ::docker::swarmkit::v1;
 
 // All addresses in 127.77.0.0/16 lead to the same tasks. The proxy switches to another address
 // twice a second, which makes it open new connections. So it reuses no connection to a task that
-// was withdrawn a second ago. 127.76.X.Y prefers the task whose ingress address ends with X.Y.
+// left the load balancer a second ago. A connection to 127.76.X.Y goes, if possible, to the task
+// whose ingress address ends with X.Y.
 inline constexpr std::string_view kMeshSubnet = "127.76.0.0/15";
 
 // The range from which mesh ports are allocated.

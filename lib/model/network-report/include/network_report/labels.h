@@ -1,4 +1,4 @@
-// The engine labels in which a node's networks report what they have measured.
+// The engine labels in which a node's network plugin reports what it has measured.
 #pragma once
 
 #include <string_view>
@@ -19,8 +19,8 @@ inline constexpr const char* kAloneLabel = "swarm.network.alone";
 // the first round, and nodes of older releases lack the label.
 inline constexpr const char* kTriedLabel = "swarm.network.tried";
 // The ports of the routing mesh that fail at this node: "10.0.0.3/8080,30001 self/81 taken-tcp/80".
-// The part before the slash is the node whose tasks do not answer, or one of the next three
-// constants.
+// The part before the slash is the address of the node whose tasks do not answer, or one of the
+// next three constants.
 inline constexpr const char* kFailingPortsLabel = "swarm.network.failing-ports";
 inline constexpr std::string_view kOwnTasks = "self";
 inline constexpr std::string_view kTakenTcp = "taken-tcp";  // the node cannot open the port

@@ -28,7 +28,7 @@ struct Fault {
   std::string problem = {};  // in the node's own words
 };
 
-// A port of the routing mesh that does not serve the clients of `node`.
+// A port of the routing mesh that fails for clients who connect to `node`.
 struct FailingPort {
   enum class Cause : unsigned char { kOtherNode, kOwnTask, kTakenTcp, kTakenUdp };
 

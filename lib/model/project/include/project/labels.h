@@ -17,7 +17,8 @@ inline bool HasNodeLabel(const docker::swarmkit::v1::ServiceSpec& spec) {
   return spec.annotations().labels().contains(std::string(kNodeLabel));
 }
 
-// The prefix of the label of a service that mounts a path of its project. The path follows.
+// A service has a *mount label* for each path of its project that it mounts. The label's key is
+// this prefix followed by the path.
 inline constexpr std::string_view kMountLabelPrefix = "swarm.mount:";
 
 // Returns the value of a mount label whose files are in `source` on the node `node_id`.

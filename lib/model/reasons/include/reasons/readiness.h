@@ -12,9 +12,11 @@ namespace swarm::reasons {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// With "true", a failing health check does not stop a task that was never healthy, as in Compose.
+// If this label of a service is "true", a failing health check does not stop a task that was never
+// healthy, as in Compose.
 inline constexpr const char* kMayStartUnhealthyLabel = "swarm.may-start-unhealthy";
-// With "false", nodes do not check whether the port of a task's domain is open.
+// If this label of a service is "false", nodes do not check whether a task listens on the port that
+// its label swarm.domain names.
 inline constexpr const char* kCheckPortsLabel = "swarm.check-ports";
 
 inline bool MayStartUnhealthy(const pb::Annotations& service) {

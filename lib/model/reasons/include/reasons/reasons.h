@@ -21,8 +21,8 @@ namespace pb = ::docker::swarmkit::v1;
 
 // The message of a RUNNING task about which there is nothing more to say.
 inline constexpr const char* kStartedMessage = "started";
-// The message of a RUNNING task whose domain's port is closed. After a timeout, the task's error
-// has this text too.
+// The message of a RUNNING task that does not listen on the port that its label swarm.domain names.
+// After a timeout, the task's error has this text too.
 inline constexpr const char* kClosedPortPrefix = "it accepts no connection on port ";
 // The message of a RUNNING task that its agent has restarted by itself.
 inline constexpr std::string_view kRestartedPrefix = "restarted ";
@@ -31,7 +31,8 @@ inline constexpr std::string_view kRestartedPrefix = "restarted ";
 inline constexpr std::string_view kExecutorMissingMessage = "executor missing";
 // The message of a task in the state SHUTDOWN that stopped because its machine shut down.
 inline constexpr std::string_view kNodeShutDownMessage = "node shut down";
-// The error of a STARTING task that may start unhealthy. An executor reports it as its progress.
+// The error of a STARTING task whose health check fails, but which keeps running because of the
+// label swarm.may-start-unhealthy. An executor reports this text as the task's progress.
 inline constexpr const char* kUnhealthyPrefix = "unhealthy since its start";
 // The scheduler's error for a task that it cannot place.
 inline constexpr std::string_view kNoNodePrefix = "no suitable node";
@@ -50,7 +51,8 @@ inline constexpr std::string_view kUpdateWaits = "; waiting for a node for ";
 }  // namespace markers
 
 // `ended_by_kill` is true if the OOM kill terminated the task, and not only one of its processes.
-// The kernel counts OOM kills over the task's whole life, so they explain only an exit by SIGKILL.
+// The kernel counts OOM kills over the task's whole life, so an OOM kill is taken as the cause only
+// if the task exited by SIGKILL.
 inline std::string OutOfMemoryError(int exit_code, bool ended_by_kill) {
   return std::string(markers::kExit)
       .append(std::to_string(exit_code))

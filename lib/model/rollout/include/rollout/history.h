@@ -21,7 +21,8 @@ std::string OutcomeText(const Release& release);
 // Returns the release's reason and changes, one per line. `before` is null for the oldest release.
 std::vector<std::string> DetailsOfRelease(const Release* before, const Release& release,
                                           const NetworkNames& networks);
-// Returns the changes of values that are hidden from viewers. Empty if the caller is not a viewer.
+// Returns the changes of values that are hidden from viewers, such as environment variables. The
+// result is empty unless the history was read with a viewer's rights.
 std::vector<std::string> HiddenChanges(const swarmd::v1::ReleasedService& before,
                                        const swarmd::v1::ReleasedService& after);
 

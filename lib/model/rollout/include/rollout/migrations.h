@@ -20,8 +20,8 @@ std::set<std::string> WithNeeds(std::set<std::string> names, const MigrationNeed
 
 // Makes the plan wait for each stored migration that the plan would interrupt by writing or
 // removing the migration or one of its dependencies. A migration of the plan itself starts only
-// after the updates of its dependencies. `earlier` has the dependencies from earlier deployments,
-// because a rollback's plan has none.
+// after the updates of its dependencies. `earlier` supplies the dependencies from earlier
+// deployments, because a rollback's plan lists no such dependencies.
 void ProtectMigrations(const std::vector<const pb::Service*>& stored, const MigrationNeeds& earlier,
                        api::ReleasePlan* plan);
 

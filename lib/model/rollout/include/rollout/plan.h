@@ -66,7 +66,8 @@ struct ServicePlan {
   std::vector<std::string> errors;  // a plan with errors must not be applied
 };
 
-// Compares the step's specification with the stored one. `network_names` maps IDs to names.
+// Compares the step's specification with that of the stored service, and sets the step's action and
+// changes. `network_names` maps IDs to names.
 void ChooseAction(const std::string& stack, const std::map<std::string, std::string>& network_names,
                   ServiceStep* step, ServicePlan* plan);
 
@@ -74,8 +75,8 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
 // gives up a port or domain before another service takes it.
 void PlanPorts(const Services& all, ServicePlan* plan);
 
-// Sorts the steps by their dependencies: a step may need the port of a later step. The plan must
-// have no cycles.
+// Returns the steps with each step after its dependencies. That can differ from the plan's order,
+// because a step may take over the port of a later step. The plan must have no cycles.
 std::vector<const ServiceStep*> InOrderOfNeeds(const std::vector<ServiceStep>& steps);
 std::vector<std::string> SparedLines(const ServicePlan& plan);
 

@@ -46,8 +46,8 @@ class Rollout {
   void OnAnswer(const Result<Payload>& answer, SteadyTime now);
   // Returns the IDs of the services that the rollout waits for, in the plan's order.
   std::vector<std::string> Watched() const;
-  // Passes in the current state of a watched service. `seen` is null if the service is gone. The
-  // times are those of Tracker::Advance.
+  // Passes in the current state of a watched service. `seen` is null if the service is gone. Timers
+  // use `now`, and the age of failures is measured against `date`.
   void Observe(const std::string& id, const Observation* seen, SteadyTime now, WallTime date);
   // Returns when to observe the service again, even if nothing has changed.
   std::optional<SteadyTime> ObservationDue(const std::string& id) const;

@@ -1,4 +1,5 @@
-// Waits for one service: follows its verdict over time, until the service has converged or failed.
+// Waits for one service: follows its health verdict (task_counts/verdict.h) over time, until the
+// service has converged or failed.
 #pragma once
 
 #include <cstdint>
@@ -29,8 +30,8 @@ class Tracker {
     Aim aim = Aim::kSpec;
     std::uint64_t most_failures = 0;  // allowed per slot during the wait; 0 is unlimited
     bool fresh = false;               // the tasks are new, so failures before the wait count too
-    // Set if the command did not change the service: the version of its specification. The outcome
-    // of an earlier update then does not count as a failure of the command.
+    // The version of the service's specification, set only if the command did not change the
+    // service. The outcome of an earlier update then does not count as a failure of the command.
     std::optional<std::uint64_t> unchanged_version = std::nullopt;
   };
 

@@ -19,7 +19,7 @@ inline constexpr const char* kDrainLabel = "swarm.drain";
 inline constexpr const char* kForcedDrain = "force";
 
 // Returns the slot's other task that has a node and the desired state RUNNING, or null. Tasks of
-// jobs have no predecessor, and standbys (see silence.h) take no part in handovers.
+// jobs have no predecessor, and standbys (see standbys.h) take no part in handovers.
 inline TaskPtr PredecessorOf(const Task& next, const Reader& store) {
   const bool job = next.extras && next.extras->has_job_iteration;
   if (job || IsStandby(next) || next.service_id.empty() || (next.slot == 0 && next.node_id.empty()))

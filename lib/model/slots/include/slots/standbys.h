@@ -19,7 +19,7 @@ inline constexpr const char* kStandbyLabel = "swarm.standby-for";
 // A label of the cluster: how long a machine may be unreachable before its node is down.
 inline constexpr const char* kSilenceTimeoutLabel = "swarm.silence-timeout";
 // An engine label in the copy of a node that its agent gets. It lists, separated by spaces, the
-// addresses of the nodes on which no task is kept any more.
+// addresses of the nodes whose tasks are no longer kept.
 inline constexpr const char* kGivenUpLabel = "swarm.network.given-up";
 
 // Whether the tasks of every unreachable node are kept. With earlier defaults, tasks are kept only

@@ -1,4 +1,4 @@
-// The product's own labels with the prefix `swarm.`. A test compares the table with
+// The product's own labels with the prefix `swarm.`. A test compares the table OwnLabels() with
 // docs/reference/labels.md. Threading: [any]; pure functions.
 #pragma once
 
@@ -27,7 +27,8 @@ struct OwnLabel {
 
 std::span<const OwnLabel> OwnLabels();
 
-// A label that a deployment derives from the Compose file, and the words for a change of it.
+// A label that a deployment derives from the Compose file, and the texts that describe a change of
+// that label.
 struct DerivedLabel {
   std::string_view label;
   std::string_view compose_key = {};  // empty if a change is not shown

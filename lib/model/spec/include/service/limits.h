@@ -15,9 +15,11 @@ namespace swarm::services {
 inline constexpr std::uint64_t kMaxTasks = 100'000;
 // The most terminated tasks that one slot keeps.
 inline constexpr std::uint64_t kMaxHistory = 10'000;
-// The limit for all tasks of a service together. The log and snapshots hold each task in full.
+// The limit for all tasks of a service together. The Raft log and its snapshots hold each task in
+// full.
 inline constexpr std::uint64_t kMaxBytesOfAllTasks = std::uint64_t{256} << 20;
-// One log entry must hold two tasks, when one replaces the other, or a service with two versions.
+// One entry of the Raft log must have room for a task and its replacement, or for a service with
+// its current and its previous specification.
 inline constexpr std::size_t kMaxTaskBytes = std::size_t{640} << 10;
 // A larger task leaves no room in a log entry for its node and its status.
 inline constexpr std::size_t kMaxStoredTaskBytes = kMaxEntryBytes - (std::size_t{32} << 10);

@@ -36,9 +36,9 @@ const std::string& NameInStack(const Object& object) {
   return NameInStack(object.spec().annotations());
 }
 
-// Ranks objects that have the same NameInStack: only those with the highest claim are versions of
-// that name. A deployer can only create names that begin with its stack. So a longer stack name
-// outranks a shorter one, and a name that only an administrator can create outranks both.
+// Ranks objects that have the same NameInStack: only those with the highest rank are versions of
+// that name. A deployer can only create names that begin with its stack's name. So a longer stack
+// name outranks a shorter one, and a name that only an administrator can create outranks both.
 std::size_t RankForName(const docker::swarmkit::v1::Annotations& annotations);
 
 // Returns the current version of each name, with the version suffix removed from its name.

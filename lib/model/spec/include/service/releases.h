@@ -14,8 +14,9 @@ namespace swarm::services {
 inline constexpr const char* kReleaseKind = "swarmd.release";
 inline constexpr const char* kVersionsKind = "swarmd.service-versions";
 
-// Visits each specification in the history of stacks and services. Also visits the pinned images of
-// service/image_pins.h, which restarts need.
+// Visits each specification in the history of stacks and services. Also visits a specification for
+// each digest to which a service's tag is pinned (service/image_pins.h), because restarted tasks
+// need those images.
 void ForEachKeptSpec(const Reader& reader,
                      const std::function<void(const pb::ServiceSpec& spec)>& visit);
 // Returns the IDs of the secrets and configs that the kept specifications use.

@@ -10,8 +10,8 @@
 
 namespace swarm::services {
 
-// Services count as large from this many tasks on. This is also a boundary between two size classes
-// of base::FairQueue.
+// Services count as large from this many tasks on. This number is also a boundary between two size
+// classes of base::FairQueue.
 inline constexpr std::uint64_t kLargeService = 32;
 
 // Estimates how many tasks the service has or will have. A removed service counts as large, because

@@ -47,7 +47,7 @@ inline FieldPaths FieldsHandledBy(const ExecutorOutcome& outcome) {
     for (const std::string& path : AllSpecFields()) {
       auto changed = sample;
       ChangeField(path, &changed);
-      // The entry "x" would mean nothing in these lists.
+      // ChangeField adds the entry "x", which is not valid in these two lists. Use a valid entry.
       if (path == "task.container.env")
         changed.mutable_task()->mutable_container()->set_env(0, "x=1");
       if (path == "task.container.hosts")

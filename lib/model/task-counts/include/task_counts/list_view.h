@@ -1,4 +1,5 @@
-// A view of listed nodes and tasks, so that a caller without a store can judge a service.
+// Presents lists of nodes and tasks as a view of the store, so that a caller without a store can
+// judge a service's health (verdict.h).
 // Threading: [any]; the view is immutable.
 #pragma once
 

@@ -1,4 +1,5 @@
-// The role through which plugins share a manager's task tally and its verdicts on services.
+// The role through which plugins share a manager's task counts (tally.h) and its verdicts on the
+// health of services (verdict.h).
 //
 //   monitor_ = task_counts::FindMonitor(host, store);
 //   subscription_ = monitor_->Watch(context.Bind([this](const task_counts::Changes& c) { ... }));

@@ -1,4 +1,5 @@
-// Finds replicas that share a node while another node could take one, as after an outage.
+// Finds replicas that share a node while another node could take one of those replicas, as after an
+// outage.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -9,7 +10,8 @@
 
 namespace swarm::task_counts {
 
-// Returns "" if there is nothing to warn of. Unlike Judge, this function may read all nodes.
+// Returns "" if there is nothing to warn of. Unlike Judge in verdict.h, this function may read all
+// nodes, so it is slower.
 std::string SpreadWarning(const Verdict& verdict, const Tally& tally, const View& view);
 
 }  // namespace swarm::task_counts

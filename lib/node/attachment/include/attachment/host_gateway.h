@@ -7,7 +7,7 @@
 
 namespace swarm::attachment {
 
-// An optional interface of TaskNetworks. Threading: [any]; no call blocks.
+// An optional interface of a network plugin (TaskNetworks). Threading: [any]; no call blocks.
 class SWARM_EXPORT HostGateway {
  public:
   virtual ~HostGateway() = default;

@@ -10,7 +10,8 @@
 
 namespace swarm::attachment {
 
-// Optional: TaskNetworks that also derive from this class pass these addresses on.
+// Optional: a network plugin (TaskNetworks) that also derives from this class passes these
+// addresses to a watcher.
 // Threading: [any]. The watcher runs on any thread, and must not block.
 class SWARM_EXPORT ManagerNotices {
  public:

@@ -26,7 +26,8 @@ struct PathReport {
   bool can_serve = true;
 };
 
-// Optional: TaskNetworks that also derive from this class test their connections to other nodes.
+// Optional: a network plugin (TaskNetworks) that also derives from this class tests its connections
+// to other nodes.
 // Threading: [any].
 class SWARM_EXPORT Paths {
  public:

@@ -12,7 +12,7 @@
 
 namespace swarm::attachment {
 
-// Is notified of this node's tasks that have networks. Its unit has the scope kNode.
+// An observer is notified of this node's tasks that have networks. Its unit has the scope kNode.
 //
 // To connect a container, the observer creates a stand-in task for TaskNetworks. That task has the
 // container's id, `spec.attachment`, and the networks of all the container's attachments.
@@ -31,7 +31,8 @@ class TaskObserver {
   virtual void OnTaskEnded(const std::string& id) = 0;
 };
 
-// Optional: TaskNetworks that also derive from it can name the other nodes of a network.
+// Optional: a network plugin (TaskNetworks) that also derives from this class can name the other
+// nodes of a network.
 // Threading: [any]; `done` may run on any thread.
 class SWARM_EXPORT PeerSource {
  public:

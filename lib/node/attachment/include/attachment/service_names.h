@@ -1,8 +1,9 @@
-// How the leader tells nodes which services exist on their networks. Gossip knows only ready tasks.
+// How the leader tells nodes which services exist on their networks. Gossip is not enough for that,
+// because it announces only tasks that are ready.
 //
-// The name lists are sent among a node's assignments, as configs that are not in the store. So they
-// arrive before the tasks that need them, and a Docker Engine that forwards the stream passes them
-// on.
+// These *name lists* are sent among a node's assignments, as configs that are not in the store. So
+// they arrive before the tasks that need them, and a Docker Engine that forwards the stream passes
+// them on.
 #pragma once
 
 #include <string>
@@ -32,7 +33,7 @@ std::string EncodeNamedService(const NamedService& service);
 // Returns no entries if the list is damaged.
 std::vector<NamedService> DecodeNameList(const std::string& list);
 
-// Optional: TaskNetworks that also derive from it get the lists.
+// Optional: a network plugin (TaskNetworks) that also derives from this class gets the name lists.
 // Threading: [any]; no call blocks.
 class SWARM_EXPORT ServiceNameSink {
  public:

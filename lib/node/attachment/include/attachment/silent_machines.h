@@ -21,7 +21,8 @@ struct SilentMachine {
   bool answers_again = false;  // withdraws an earlier confirmation
 };
 
-// Optional: TaskNetworks that also derive from this class report unreachable machines.
+// Optional: a network plugin (TaskNetworks) that also derives from this class reports unreachable
+// machines.
 // Threading: [any]. A watcher runs on any thread, and must not block.
 class SWARM_EXPORT SilentMachines {
  public:

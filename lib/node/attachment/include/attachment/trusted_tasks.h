@@ -1,5 +1,5 @@
-// Lets the node's proxy recognize the tasks of trusted services by their source address. All other
-// tasks share another address.
+// Lets the gateway's reverse proxy on this node recognize the tasks of trusted services by their
+// source address. All other tasks share a different source address.
 #pragma once
 
 #include <set>
@@ -11,7 +11,7 @@ namespace swarm::attachment {
 
 inline constexpr char kTrustedTaskAddress[] = "169.254.63.255";
 
-// An optional interface of TaskNetworks. Threading: [any]; no call blocks.
+// An optional interface of a network plugin (TaskNetworks). Threading: [any]; no call blocks.
 class SWARM_EXPORT TrustedTasks {
  public:
   virtual ~TrustedTasks() = default;

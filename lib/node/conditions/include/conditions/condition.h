@@ -1,4 +1,5 @@
-// How a plugin says that something is wrong with its node, while the node goes on running.
+// How a plugin reports a *condition*: a fault of its node, such as a full disk, despite which the
+// node keeps running.
 //
 //   conditions::Condition stalled_{context.Find<conditions::Registry>(), conditions::kDiskStalled};
 //   stalled_.Raise("a write to /var/lib/swarmd/raft has not returned: check that disk");
@@ -27,8 +28,8 @@ class Registry {
   // has raised it.
   virtual void Set(const void* source, std::string_view name, std::string message) noexcept = 0;
   // Returns the engine labels for this node's conditions and for warnings that its modules keep
-  // logging. A leader whose disk is full cannot write its own labels to the store, so they are read
-  // from here.
+  // logging. A leader whose disk is full cannot write its own labels to the store, so it reads them
+  // from this function instead.
   virtual std::map<std::string, std::string> Labels() noexcept = 0;
 };
 

@@ -1,5 +1,5 @@
-// Reads and writes a node's conditions in the store. They are stored as engine labels, which
-// managers of every release keep.
+// Reads and writes a node's conditions (faults such as a full disk) in the store. They are stored
+// as engine labels, which managers of every release keep.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -1,4 +1,5 @@
-// The conditions that a node can have. docs/reference/monitoring.md explains them.
+// The conditions that a node can have: faults despite which it keeps running.
+// docs/reference/monitoring.md explains them.
 #pragma once
 
 #include <array>

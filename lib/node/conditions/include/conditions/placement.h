@@ -1,4 +1,4 @@
-// What a node's conditions mean for new tasks.
+// What a node's conditions (faults such as a full disk) mean for new tasks.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -40,7 +40,8 @@ class Archives {
                                     Function<void(swarmd::v1::PinImageResponse)> done) noexcept = 0;
   // Looks up the task's image without asking a registry. Reports NotFound if no node has it.
   virtual void Find(ImageRequest request, Function<void(Result<KnownImage>)> done) noexcept = 0;
-  // Gets the image as Images::Acquire does, but leaves no lease. Unless `tag` is empty, the archive
+  // Gets the image as Images::Acquire does, and writes it as an archive. Unlike Acquire, it leaves
+  // no lease, so the image may be garbage collected afterwards. Unless `tag` is empty, the archive
   // gives the image that name. Destroy the returned object to cancel.
   virtual std::shared_ptr<void> Export(ImageRequest request, std::string tag,
                                        Function<void(std::string)> progress,

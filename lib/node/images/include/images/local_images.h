@@ -19,8 +19,9 @@ class LocalImages {
   static constexpr const char* kRole = "local-images/1";
 
   virtual ~LocalImages() = default;
-  // These work like Store::List and Store::Remove, but ImageInfo::tasks leaves out the leases by
-  // which a manager keeps its copies.
+  // These work like List and Remove of the image store (images/store.h), but ImageInfo::tasks
+  // counts only real tasks. It leaves out the leases with which a manager protects its copies of
+  // images from garbage collection.
   virtual std::vector<ImageInfo> List() const noexcept = 0;
   virtual void Remove(std::string image, bool force,
                       Function<void(Result<Removed>)> done) noexcept = 0;
@@ -31,7 +32,8 @@ class LocalImages {
   // Returns the text of a manifest or a configuration.
   virtual void ReadDocument(std::string digest,
                             Function<void(Result<std::string>)> done) noexcept = 0;
-  // Works like Store::AcquireFromRegistry. Destroying the returned object ends the lease.
+  // Works like Store::AcquireFromRegistry. The image is safe from garbage collection until the
+  // returned object is destroyed.
   virtual std::shared_ptr<void> Pull(std::string image, std::string registry_auth,
                                      Function<void(std::string)> progress,
                                      Function<void(Result<UnpackedImage>)> done) noexcept = 0;

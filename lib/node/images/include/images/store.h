@@ -55,7 +55,7 @@ struct ImageInfo {
   // The paths of the image's VOLUME instructions.
   std::vector<std::string> volumes;
   WallTime last_used;
-  // The number of leases.
+  // The number of tasks that hold a lease on the image. A lease prevents its garbage collection.
   std::size_t tasks = 0;
   // The platforms of `digest` that the node has, as "linux/arm64". Sorted.
   std::vector<std::string> platforms;
@@ -70,7 +70,7 @@ struct PeerImage {
   WallTime named_at;
 };
 
-// A request of Store::Prefetch has this prefix before its task id.
+// In a request for Store::Prefetch, this prefix precedes the task's id.
 inline constexpr std::string_view kPrefetchPrefix = "next-";
 
 // The other nodes of the cluster. The store checks every byte that it gets from them.

@@ -30,7 +30,8 @@ struct Report {
   }
 };
 
-// A provider may also be created without a running node. Its context then has only the settings.
+// A provider of this role may also be created without a running node. Its context then has only the
+// settings.
 class Check {
  public:
   static constexpr const char* kRole = "machine-check/1";

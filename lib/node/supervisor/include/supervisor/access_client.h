@@ -1,4 +1,5 @@
-// The executor's side of access_protocol.h.
+// Asks a task's supervisor to run a command or to copy files. This is the executor's side of
+// access_protocol.h.
 #pragma once
 
 #include <memory>

@@ -8,9 +8,9 @@
 //                or "error <why>"
 //   supervisor:  "exit <code>"
 // The supervisor kills the process if the executor closes the connection before that.
-// The supervisor of a one-off task gets such a connection as its standard output, and connects it
-// to the task's main command. It keeps that command's input open until the executor sends "end", so
-// that the command cannot mistake a lost client for the end of its input.
+// The supervisor of a one-off task (`swarmctl run`) gets such a connection as its standard output,
+// and connects it to the task's main command. It keeps that command's input open until the executor
+// sends "end", so that the command cannot mistake a lost client for the end of its input.
 #pragma once
 
 #include <sys/un.h>
@@ -32,7 +32,8 @@ inline constexpr std::string_view kAccessError = "error ";
 inline constexpr std::string_view kAccessExit = "exit ";
 inline constexpr std::string_view kAccessEnd = "end";
 inline constexpr std::size_t kLongestAccessMessage = std::size_t{128} * 1024;
-// If a copy has this `user`, the task's user owns the files. Supervisors of 0.2.0 ignore it.
+// If a copy request has this value in `user`, the task's user owns the copied files. Supervisors of
+// release 0.2.0 ignore it.
 inline constexpr std::string_view kCopyToTaskUser = "task";
 
 struct AccessRequest {

@@ -1,4 +1,5 @@
-// The supervisor's side of access_protocol.h.
+// Runs commands in a task and copies its files, at the executor's request. This is the supervisor's
+// side of access_protocol.h.
 #pragma once
 
 #include <string>

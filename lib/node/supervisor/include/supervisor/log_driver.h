@@ -1,4 +1,5 @@
-// Translates a container's log driver and its options into the supervisor's plan.
+// Translates a container's log driver and its options into the plan, which tells the supervisor how
+// to run the task (plan.h).
 #pragma once
 
 #include <map>

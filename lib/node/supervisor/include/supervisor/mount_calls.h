@@ -32,7 +32,7 @@ bool IsFolder(const base::Fd& tree);
 // Opens the mount's source as `place->tree`. A new volume is owned by `user` and `group`.
 std::string OpenSource(const PlanMount& mount, uid_t user, gid_t group, Place* place);
 std::string MakeTarget(const Place& place);
-// Mounts the place at its target. A tmpfs stays writable, so that mount points can be made in it.
+// Mounts `place` at its target. A tmpfs stays writable, so that mount points can be made in it.
 std::string Attach(Place& place);
 
 std::string WriteSecret(const PlanFile& file, const std::string& path);

@@ -10,8 +10,8 @@ namespace swarm::supervisor {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// Returns the hostname that the service sets, or else the slot's hostname, or else a prefix of the
-// task's ID.
+// Returns the hostname that the service sets, or else the hostname inherited from the slot's
+// earlier task, or else a prefix of the task's ID.
 std::string HostnameOf(const pb::Task& task);
 
 // Returns /etc/hosts. `addresses` may have a prefix length. `host_address` replaces the word

@@ -1,6 +1,6 @@
 // Holds the task's command back until the executor has connected its network. Meanwhile,
-// FOLDER/unconnected is a pipe. The executor, or its successor after a restart, writes a byte to
-// that pipe to release the command.
+// the task's folder has a named pipe, `unconnected`. The executor, or its successor after a
+// restart, writes a byte to that pipe to release the command.
 #pragma once
 
 #include <sys/types.h>
@@ -16,7 +16,7 @@ class NetworkGate {
  public:
   explicit NetworkGate(const std::string& folder) : path_(folder + "/unconnected") {}
 
-  // Creates the pipe.
+  // Closes the gate by creating the pipe.
   std::string Close();
   // Returns once the network is connected. The descriptor `children` signals the exit of child
   // processes, so that an early exit of `command` is noticed.

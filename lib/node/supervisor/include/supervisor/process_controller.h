@@ -100,8 +100,8 @@ class ProcessController : public ControllerBase,
 
   Result<std::string> CompletePlan() const;
   Status Launch();
-  // Calls `then` with the helper program's messages once the task's launch has finished. If no
-  // launch is under way, the messages are empty.
+  // Calls `then` with the messages of the helper program (the supervisor's executable) once the
+  // task's launch has finished. If no launch is under way, the messages are empty.
   void OnceLaunched(Function<void(const std::string& messages)> then);
   // Works like OnceLaunched, for a task that must stop. Kills a launch that does not finish soon.
   void OnceLaunchedOrKilled(Function<void(const std::string& messages)> then);

@@ -1,5 +1,5 @@
-// Translates a task's spec into its supervisor's plan, as far as that is the same for processes and
-// containers.
+// Translates a task's spec into the plan that tells its supervisor how to run it (plan.h). This
+// file has the steps that are the same for processes and containers.
 #pragma once
 
 #include <cstdint>

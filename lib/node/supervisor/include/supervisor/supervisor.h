@@ -22,7 +22,8 @@ namespace swarm::supervisor {
 
 class Supervisor {
  public:
-  // `client` is the connection of a one-off task (access_protocol.h), and is empty for other tasks.
+  // `client` is the connection to the client of a `swarmctl run` task (access_protocol.h), and is
+  // empty for other tasks.
   Supervisor(Plan plan, std::string folder, MakeWorkload make, base::Fd client);
 
   // Starts the command. On failure, returns the error and also writes it to FOLDER/error. If the
@@ -37,7 +38,7 @@ class Supervisor {
     base::Fd end;  // for reading
     OutputStream stream;
   };
-  // A probe under way.
+  // A run of the health check that is under way.
   struct Probe {
     pid_t pid = 0;
     std::int64_t begun = 0;

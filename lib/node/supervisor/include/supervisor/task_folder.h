@@ -11,7 +11,8 @@
 
 namespace swarm::supervisor {
 
-// The pid file of the helper program.
+// The content of the pid file that the task's supervisor writes. The supervisor's executable is
+// called the "helper program" below.
 struct ProcessRecord {
   std::string boot_id;
   std::int32_t supervisor = 0;

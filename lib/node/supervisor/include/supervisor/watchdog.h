@@ -17,7 +17,7 @@
 
 namespace swarm::supervisor {
 
-// A helper program is watched for as long as its owner holds this object.
+// A supervisor ("helper") is watched for as long as the caller holds this object.
 struct WatchedHelper {
   std::string task_id;
   base::HangDetector detector;

@@ -1,5 +1,5 @@
-// Optional for a Controller: it can run one-off tasks (jobs/one_off.h). The Start of such a
-// task waits for Attach. The rules of swarm/task_access.h apply.
+// Optional for a Controller: it can run the one-off tasks of `swarmctl run` (jobs/one_off.h). The
+// Start of such a task waits for Attach. The rules of swarm/task_access.h apply.
 #pragma once
 
 #include "swarm/task_access.h"

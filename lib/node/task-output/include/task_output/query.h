@@ -25,7 +25,8 @@ std::optional<Addition> Attached(const google::protobuf::Message& from) {
   return ReadAttached(from, &out) ? std::optional(std::move(out)) : std::nullopt;
 }
 
-// Returns a warning from the leader to a client that has sent a query. It passes every filter.
+// Returns a log line that carries a warning from the leader to a client that has sent a query. Such
+// a line passes every filter.
 docker::swarmkit::v1::LogMessage WarningLine(const std::string& text);
 bool IsWarning(const docker::swarmkit::v1::LogMessage& line);
 

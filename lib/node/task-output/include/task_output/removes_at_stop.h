@@ -1,6 +1,6 @@
-// Optional for a Controller whose Shutdown also removes a task with the desired state REMOVE, and
-// with it the logs. The agent first stops such a task with the desired state SHUTDOWN, and reads
-// the logs before the removal.
+// A marker for a Controller whose Shutdown also removes the task and its logs, if the task's
+// desired state is REMOVE. The agent first stops such a task with the desired state SHUTDOWN, and
+// reads the logs before the removal.
 #pragma once
 
 #include "swarm/export.h"

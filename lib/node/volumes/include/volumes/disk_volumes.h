@@ -35,8 +35,9 @@ class DiskVolumes {
 
   virtual ~DiskVolumes();
 
-  // Records the sources of bind mounts. Call it before these folders are created. Those that count
-  // as a NodeVolume::FOLDER (see BindFolder) are then listed whenever they exist.
+  // Records the sources of bind mounts. Call it before these folders are created. The folders of a
+  // Compose project, and those that the node creates, are then listed as volumes of the kind FOLDER
+  // whenever they exist.
   void NoteFolders(const std::vector<BindFolder>& folders, Done done);
 
  protected:
@@ -60,8 +61,8 @@ class DiskVolumes {
   // Is called just before the imported files move to the path from PlaceImport. The volume may
   // already exist.
   virtual void RegisterImport(const NodeVolume& volume, Done done) = 0;
-  // Corrects the foreign writers (processes outside of tasks) in `probes`, if the executor's engine
-  // can identify their containers.
+  // `probes` lists the processes outside of tasks that can write to each path. An executor
+  // overrides this to correct those lists, if its engine can identify the processes' containers.
   virtual void NameWriters(const std::vector<std::string>& /*paths*/,
                            std::vector<FolderProbe> probes, Probed done) {
     done(std::move(probes));

@@ -1,9 +1,10 @@
 // The rule "never empty": a task must not start on an empty folder in place of its data. The leader
 // and the nodes apply it with the same functions.
 //
-// An expectation identifies the folder in which a slot had its data. If that same folder is empty,
-// a user has emptied it on purpose. If a different folder has files, a user has restored them. Data
-// counts as lost only if the folder is missing, or is a different folder and empty.
+// A *probe* (FolderProbe) is what a node has found at a path. An *expectation* identifies the
+// folder in which a slot had its data. If that same folder is empty, a user has emptied it on
+// purpose. If a different folder has files, a user has restored them. Data counts as lost only if
+// the folder is missing, or is a different folder and empty.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -18,18 +18,20 @@ inline constexpr int kControlSocket = 3;
 inline constexpr std::size_t kLongestPacket = 2048;
 // swarmd sends this when the input is complete, and was not merely cut off.
 inline constexpr std::string_view kInputComplete = "complete";
-// swarm-volume sends this when the new files are on disk. swarmd answers with an outcome that says
-// whether to keep them.
-// It also sends this when a snapshot is ready for the pause. The outcome OK is then followed by the
-// writers to pause, separated by spaces. Each writer is given by a part of its cgroup's name,
-// preceded by kMayNotRun if the cgroup may be absent.
+// swarm-volume sends this when the new files are on disk. swarmd answers with an outcome
+// (OutcomePacket) that says whether to keep them.
+// swarm-volume also sends this when a snapshot is ready to pause the tasks that write to its
+// volumes. In swarmd's answer, the outcome OK is then followed by those tasks, separated by spaces.
+// Each task is given by a part of its cgroup's name, preceded by kMayNotRun if the cgroup may be
+// absent.
 inline constexpr std::string_view kStaged = "staged";
 inline constexpr char kMayNotRun = '?';
 inline constexpr std::size_t kLongestAnswer = 65'536;
 // Folders with such a name are deleted unless a running import has locked them.
 inline constexpr std::string_view kTemporaryPrefix = ".swarm-tmp-";
 
-// The flags in a line of `probe`. See FolderProbe in node_volumes.proto.
+// The flags with which the operation `probe` describes a path. See FolderProbe in
+// node_volumes.proto.
 inline constexpr char kIsFolder = 'd';
 inline constexpr char kIsMissing = 'm';
 inline constexpr char kIsNoFolder = 'n';

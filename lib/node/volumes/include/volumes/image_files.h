@@ -1,8 +1,8 @@
 // Tells whether a slot's volume still has exactly the files that an image has put there.
 //
-// The executor creates an empty record beside each new volume of a slot. swarm-container fills the
-// volume and writes "COUNT SUM IMAGE" into the record. swarm-volume reports a volume that still
-// matches its record as empty.
+// The executor creates an empty file, the *record*, beside each new anonymous volume of a slot.
+// swarm-container fills the volume and writes "COUNT SUM IMAGE" into the record. swarm-volume
+// reports a volume that still matches its record as empty.
 #pragma once
 
 #include <sys/stat.h>
@@ -16,7 +16,8 @@
 namespace swarm::volumes {
 
 inline constexpr const char* kImageFilesEnding = ".image-files";
-// A volume with more image files than this counts as modified, because each probe visits them all.
+// A volume with more image files than this counts as modified, because each check of the volume
+// visits them all.
 inline constexpr std::uint64_t kMaxImageFiles = 100'000;
 
 // Returns "COUNT SUM" over all entries except folders. The result is empty if there are more than

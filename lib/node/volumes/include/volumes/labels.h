@@ -16,7 +16,7 @@ inline constexpr std::string_view kShared = "shared";
 // Marks a service that depends on its machine, through a port at 127.0.0.1 or Docker's socket. The
 // value is the hostname of the node on which the service was first deployed, or empty.
 inline constexpr std::string_view kMachineLabel = "swarm.machine";
-// A service's label: for how long a snapshot may pause its tasks.
+// A service's label: for how long a snapshot of its volumes may pause its tasks.
 inline constexpr std::string_view kMaxPauseLabel = "swarm.backup.max-pause";
 // The prefix of a task's label for data that the task must find on its node. The name of the volume
 // or folder follows. volumes/expectation.h explains the value.

@@ -1,4 +1,5 @@
-// For how long a snapshot may pause the tasks of a service. Threading: [any]; pure functions.
+// For how long a snapshot of a service's volumes may pause its tasks. Threading: [any]; pure
+// functions.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,6 @@
-// A snapshot pauses tasks with the kernel's freezer. It records the end of the pause in an extended
-// attribute of their cgroups, so that health checks can ignore the pause. Threading: [any].
+// A snapshot of volumes pauses their tasks with the kernel's freezer. It records the end of the
+// pause in an extended attribute of their cgroups, so that health checks can ignore the pause.
+// Threading: [any].
 #pragma once
 
 #include <fcntl.h>

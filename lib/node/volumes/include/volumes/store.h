@@ -19,7 +19,8 @@ struct FileOperation {
   std::string name;
   std::vector<std::string> arguments{};
   bool takes_input = false;
-  // [any] Answers the packet kStaged of swarm-volume: see helper_protocol.h.
+  // [any] Is called when swarm-volume has prepared its files, and waits for an answer before it
+  // goes on. See kStaged in helper_protocol.h.
   Function<void(Function<void(Result<std::string>)> answer)> on_staged = nullptr;
   std::string whole_input{};  // the input, if `takes_input` is false
 };
@@ -41,7 +42,7 @@ class SWARM_EXPORT VolumeStore {
   virtual void OpenFileOperation(FileOperation&& /*operation*/, StreamOpened opened) noexcept {
     opened(Status(Code::kUnimplemented, "the volume's executor gives no access to its files"));
   }
-  // Probes each path on this machine, and answers within a few seconds.
+  // Reports what each path on this machine holds, and answers within a few seconds.
   virtual void ProbeFolders(const std::vector<std::string>& paths,
                             Function<void(std::vector<FolderProbe>)> done) noexcept {
     done(std::vector<FolderProbe>(paths.size()));

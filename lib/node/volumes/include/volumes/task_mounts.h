@@ -13,8 +13,8 @@ namespace swarm::volumes {
 // The agent sets this label in a task's annotations if the task's anonymous volumes belong to its
 // slot. The agent decides once, so the answer is the same after a restart without a manager.
 inline constexpr const char* kSlotVolumesLabel = "swarm.slot-volumes";
-// The agent also sets this label. Each line is the source of a bind mount that is another
-// executor's volume.
+// The agent also sets this label. Each line of its value is the source of a bind mount that is
+// another executor's volume.
 inline constexpr const char* kBorrowedLabel = "swarm.borrowed-volumes";
 
 bool HasSlotVolumes(const pb::Task& task);
@@ -42,7 +42,8 @@ struct BindFolder {
 };
 std::vector<BindFolder> BindFoldersOf(const pb::Task& task);
 
-// Mounts and Docker Engines can record a volume's slot only in labels. These convert both ways.
+// Mounts and Docker Engines can record a volume's slot only in labels. These two functions convert
+// between the slot and those labels.
 std::map<std::string, std::string> LabelsWithSlot(const NodeVolume& volume);
 void TakeSlotFromLabels(NodeVolume* volume);
 

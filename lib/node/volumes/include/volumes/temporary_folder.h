@@ -1,4 +1,5 @@
-// Temporary folders in which a volume's files are staged. A sweep deletes any that is not locked.
+// Temporary folders in which a volume's files are staged. A cleanup (the *sweep*) deletes each such
+// folder that is not locked.
 // Threading: [blocking].
 #pragma once
 

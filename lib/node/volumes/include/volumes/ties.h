@@ -51,7 +51,7 @@ inline bool IsScratchTarget(std::string_view target) {
   return target == "/tmp" || target == "/run" || target == "/var/run";
 }
 
-// `policy` is a value of kPolicyLabel.
+// `policy` is a value of the label swarm.volumes, such as kDisposable.
 inline bool HasPolicy(const docker::swarmkit::v1::Annotations& service, std::string_view policy) {
   const auto found = service.labels().find(std::string(kPolicyLabel));
   return found != service.labels().end() && found->second == policy;
@@ -68,8 +68,9 @@ inline bool IsPerNode(const docker::swarmkit::v1::ServiceSpec& spec) {
          !placement.preferences().empty();
 }
 
-// Returns whether a project's task starts on its new node before it stops on the old node. No user
-// has asked for that move, so it causes no downtime unless data or an update policy require it.
+// Returns whether the task of a Compose project that moves to the project's node starts on its new
+// node before it stops on the old node. No user has asked for that move, so it must cause no
+// downtime, unless the task's data or an update policy requires that the old task stops first.
 inline bool MovesWithoutGap(const docker::swarmkit::v1::ServiceSpec& spec) {
   const auto needs_one_user = [&spec](const docker::swarmkit::v1::Mount& mount) {
     return mount.type() == docker::swarmkit::v1::Mount::CLUSTER ||

@@ -1,4 +1,5 @@
-// The rule "no second writer by accident", which the leader and the nodes both apply.
+// The rule "no second writer by accident": a task must not start while another task or process
+// writes to the same database files. The leader and the nodes both apply it.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -46,8 +47,8 @@ struct Writer {
   bool strict = false;  // see kStrictWriterLabel
 };
 
-// How likely it is that a database server uses the files in a volume or folder. If these hold
-// several databases, the highest value counts. It has no value if they hold none.
+// How likely it is that a database server uses the files in a volume or folder. If there are
+// several databases, the highest value counts. The optional is empty if there is no database.
 using DatabaseUse = std::optional<swarmd::v1::FolderProbe::DatabaseUse>;
 DatabaseUse DatabaseUseOf(const swarmd::v1::FolderProbe& probe);
 

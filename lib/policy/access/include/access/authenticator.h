@@ -1,6 +1,6 @@
 // Lets gateways (plugins with listeners of their own, such as dockerapi) authenticate the holders
 // of grants. The plugin `access` provides this role in the scope kNode. Name "access" in your
-// unit's `after`. If Find returns null, there are no grants.
+// unit's `after`. If the role is absent, there are no grants.
 #pragma once
 
 #include <memory>

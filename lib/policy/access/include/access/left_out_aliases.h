@@ -1,4 +1,5 @@
-// The plugin `access` leaves out a deployer's short alias where another stack has that name.
+// The plugin `access` drops a network alias of a deployer's service, such as "db", if the alias
+// could take the traffic of another stack on a shared network.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// How the owners of volumes and loaded images are stored. Each record is a Resource whose name is
-// derived from the owned object. Names are unique, so any leader, even a Docker Engine, accepts
-// only the first record for an object.
+// How the store records which stack owns a volume or a loaded image. Each record is a Resource
+// whose name is derived from the owned object. Names are unique, so any leader, even a Docker
+// Engine, accepts only the first record for an object.
 #pragma once
 
 #include <optional>

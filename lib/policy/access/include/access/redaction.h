@@ -8,8 +8,8 @@ namespace swarm::access {
 // Stands for each value that was taken out.
 inline constexpr char kHidden[] = "<hidden>";
 
-// Replaces the values that the table of secret fields names, such as the registry login,
-// environment variables and driver options. Names, commands and labels stay.
+// Replaces the values that the table of secret fields (fields/secret_fields.h) names, such as the
+// registry login, environment variables and driver options. Names, commands and labels stay.
 void HideValues(google::protobuf::Message* spec);
 
 }  // namespace swarm::access

@@ -1,4 +1,5 @@
-// The role through which the writers of services reach admission servers. Use it through Review.
+// The role through which the writers of services reach admission servers. Use it through the class
+// Review (review.h).
 #pragma once
 
 #include <map>

@@ -18,7 +18,7 @@ class LabelAdmission final : public Provides<Admission> {
   // Returns what is wrong with the labels of a spec. Called on any thread.
   using CheckSpec = std::function<Status(const pb::ServiceSpec& spec)>;
 
-  // Nothing is refused in a cluster whose defaults have a version below `min_defaults`.
+  // Nothing is refused in a cluster whose set of defaults has a number below `min_defaults`.
   explicit LabelAdmission(CheckSpec check, int min_defaults = 1)
       : check_(std::move(check)), min_defaults_(min_defaults) {}
 

@@ -1,6 +1,6 @@
-// Keeps a component idle until the cluster's defaults reach a certain version. Every node loads the
-// components of the newest defaults, so that switching the cluster to newer defaults needs neither
-// new files nor restarts.
+// Keeps a component idle until the cluster has a certain set of defaults, such as defaults 3. Every
+// node loads the components of the newest defaults, so that switching the cluster to newer defaults
+// needs neither new files nor restarts.
 #pragma once
 
 #include <initializer_list>
@@ -38,7 +38,8 @@ using MakeLogic =
 Result<std::unique_ptr<Instance>> MakeLabelComponent(InstanceContext& host, std::string name,
                                                      MakeLogic make);
 
-// Declares the labels of a component from MakeLabelComponent. `names` are as for Labels.
+// Declares the labels of a component from MakeLabelComponent. `names` lack the prefix, and ""
+// stands for the prefix itself.
 Result<std::unique_ptr<Instance>> DeclareLabelsOf(const InstanceContext& host,
                                                   std::string_view prefix,
                                                   std::initializer_list<std::string_view> names);

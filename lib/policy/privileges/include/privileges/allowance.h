@@ -13,8 +13,9 @@
 
 namespace swarm::privileges {
 
-// An executor publishes its setting `allow` in this engine label, as patterns for Asked::ToString,
-// separated by commas. The agent appends a dot and the executor's name to the key.
+// An executor publishes its setting `allow` in this engine label, as patterns such as
+// "device:/dev/ttyUSB*", separated by commas. The agent appends a dot and the executor's name to
+// the key.
 inline constexpr const char* kAllowedByLabel = "swarm.allow.by";
 
 // Returns the permissions that a node must allow for these labels.

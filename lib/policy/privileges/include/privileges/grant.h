@@ -50,7 +50,7 @@ enum class Kind : unsigned char {
 // True for privileged, device and gpus, which Docker Swarm does not offer to services.
 constexpr bool IsBeyondSwarm(Kind kind) { return kind <= Kind::kGpus; }
 constexpr bool IsForDeployers(Kind kind) { return kind >= Kind::kNetwork; }
-// Returns the word that a grant uses, such as "device".
+// Returns the word for this kind in a permission, such as "device".
 std::string_view KindName(Kind kind);
 std::optional<Kind> KindOf(std::string_view name);
 
@@ -58,18 +58,20 @@ std::optional<Kind> KindOf(std::string_view name);
 struct Asked {
   Kind kind;
   std::string what;  // the device's path on the node, the capability, the folder, a name, or ""
-  // True if the final value is known only on the node. Then only a grant of the whole kind permits
-  // it.
+  // True if the final value is known only on the node. Then only a permission without a pattern
+  // covers it.
   bool open = false;
-  // True for a domain that another team also serves. Then only a grant of this exact name permits
-  // it.
+  // True for a domain that another team also serves. Then only a permission for this exact name
+  // covers it.
   bool shared = false;
 
-  // Returns the grant that permits exactly this, such as "device:/dev/ttyUSB0".
+  // Returns the permission that covers exactly this, such as "device:/dev/ttyUSB0".
   std::string ToString() const;
   friend bool operator==(const Asked&, const Asked&) = default;
 };
 
+// One given permission, which may have a pattern. This is not an access grant (swarmd.v1.Grant),
+// which is a user's credentials.
 struct Grant {
   std::optional<Kind> kind;  // if unset, all kinds
   std::string pattern = "*";
@@ -96,7 +98,7 @@ Result<std::vector<Asked>> AskedBy(const pb::ServiceSpec& spec, const Reader* ob
 Result<std::vector<Asked>> AddedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
                                    const Reader* objects);
 // Returns the part of AddedBy that needs a rule in the managers' configuration files, because no
-// stored grant for the service's stack permits it. The grant need not be the caller's:
+// stored access grant for the service's stack permits it. The grant need not be the caller's:
 // CheckDeployer already limits a deployer to its own grant, and other callers could create grants
 // anyway.
 Result<std::vector<Asked>> NewlyAskedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,

@@ -1,5 +1,6 @@
 // Exposes the rules of admission-policy for checks outside the admission of services: the
-// containers of pooled engines, and the limits of deployers. The role has the scope kNode.
+// containers on the Docker Engines of engine-pool, and the limits of deployers. The role has the
+// scope kNode.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,5 @@
-// The store as it would be after some writes.
+// The store as it would be after some *planned* writes, which a deployment checks but has not made
+// yet.
 #pragma once
 
 #include <array>

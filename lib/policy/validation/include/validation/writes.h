@@ -1,4 +1,5 @@
-// The parts of the service swarmd.v1.Deployments that clients and managers share.
+// Code that clients and managers share for the gRPC service swarmd.v1.Deployments, which checks a
+// deployment's writes without storing them.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +18,8 @@ using Response = ::swarmd::v1::ValidationResponse;
 inline constexpr char kValidateDeployment[] = "/swarmd.v1.Deployments/ValidateDeployment";
 inline constexpr char kCheckRights[] = "/swarmd.v1.Deployments/CheckRights";
 
-// No stored object has an ID with this prefix.
+// The prefix of the IDs of objects that the deployment would create. No stored object has such an
+// ID.
 inline constexpr std::string_view kPlannedIdPrefix = "new ";
 inline constexpr int kMaxWrites = 2000;
 inline constexpr int kMaxRefusals = 200;
@@ -25,7 +27,8 @@ inline constexpr int kMaxRefusals = 200;
 // InvalidArgument if the request is beyond a limit, or if a write lacks its request or its ID.
 Status CheckRequest(const Request& request);
 
-// These return the request inside the write. They return null for an image, and for an empty write.
+// These return the request inside the write. They return null if the write only names an image, or
+// is empty.
 const google::protobuf::Message* RequestIn(const Write& write);
 google::protobuf::Message* MutableRequestIn(Write* write);
 
