@@ -93,7 +93,7 @@ TEST(ComposeTermsTest, KeysThatAreStoredInAnotherFormKeepTheirNames) {
               ElementsAre("deploy.update_config.parallelism: 1 → 0"));
 }
 
-TEST(ComposeTermsTest, ANewTargetIsOneChange) {
+TEST(ComposeTermsTest, AChangedMountTargetIsShownAsOneChange) {
   const std::string field = "task.container.secrets";
   const std::string file = "secret_name=shop_a.conf.aa85013a";
   EXPECT_THAT(

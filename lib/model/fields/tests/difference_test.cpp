@@ -24,7 +24,7 @@ std::vector<std::string> Lines(const std::string& before, const std::string& aft
   return out;
 }
 
-TEST(Difference, BothDetailsNameFieldsAlikeAndHideSecrets) {
+TEST(Difference, BothDetailLevelsNameFieldsAlikeAndHideSecrets) {
   for (const Detail detail : {Detail::kWholeElements, Detail::kFieldsOfElements}) {
     EXPECT_THAT(
         Lines("task {container {image: 'a' env: 'K=1' env: 'SAME=1'}} replicated {}",
@@ -45,7 +45,7 @@ TEST(Difference, ElementsAreWholeOrPairedByTheirTarget) {
                                    "task.container.mounts||target=/b readonly=true"));
 }
 
-TEST(Difference, AnEmptyMessageThatIsNoChoiceMeansNothingToPeople) {
+TEST(Difference, AnEmptyMessageOutsideAOneofIsNoDifference) {
   EXPECT_THAT(Lines("task {}", "task {resources {limits {}}}", Detail::kFieldsOfElements),
               testing::IsEmpty());
 }

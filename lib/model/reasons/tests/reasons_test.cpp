@@ -6,7 +6,7 @@
 namespace swarm::reasons {
 namespace {
 
-TEST(ReasonsTest, OnlyTheExecutorsWordsMeanOutOfMemory) {
+TEST(ReasonsTest, OnlyTheExecutorsMarkerMeansOutOfMemory) {
   EXPECT_EQ(OutOfMemoryError(137, true), "task: non-zero exit (137): out of memory");
   EXPECT_EQ(ReasonOfError(OutOfMemoryError(137, true) + ", its limit is 8 MiB"),
             TaskReason::kOutOfMemory);
@@ -17,7 +17,7 @@ TEST(ReasonsTest, OnlyTheExecutorsWordsMeanOutOfMemory) {
             TaskReason::kOther);
 }
 
-TEST(ReasonsTest, ATasksOutputDoesNotMakeItWaitForData) {
+TEST(ReasonsTest, QuotedHealthOutputIsNotReadAsAWaitForData) {
   const std::string said = "; the last health check said: waiting for volume db";
   EXPECT_EQ(ReasonOfError(kUnhealthyPrefix + said), TaskReason::kUnhealthySinceStart);
   EXPECT_FALSE(DataWaitOf(kUnhealthyPrefix + said));

@@ -108,7 +108,7 @@ TEST_F(PayloadVersionTest, ForgedLabelsCannotReplaceTheSecretsOfOthers) {
 }
 
 // An earlier swarmctl gave its versions no labels.
-TEST_F(PayloadVersionTest, AVersionWithoutLabelsIsTakenOver) {
+TEST_F(PayloadVersionTest, AVersionWithoutLabelsIsReused) {
   Deploy("a", 2020);
   Deploy("b", 2021);
   all_[1].mutable_spec()->mutable_annotations()->clear_labels();

@@ -86,7 +86,7 @@ TEST_F(PlacementWarningsTest, NamesTheExecutorOrDriverThatNoNodeHas) {
   EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: network driver overlay")));
 }
 
-TEST_F(PlacementWarningsTest, AnotherExecutorReplacesNoTaskByItself) {
+TEST_F(PlacementWarningsTest, WarnsThatChangingTheExecutorNeedsAForcedUpdate) {
   AddNode("n1", "docker");
   const pb::ServiceSpec before = spec_;
   SetExecutor("docker");

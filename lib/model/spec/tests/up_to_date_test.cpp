@@ -27,7 +27,7 @@ struct ServiceAndTask {
 };
 
 // The expected behaviour is that of SwarmKit.
-TEST(UpToDateTest, EqualVersionsAreCleanWhateverTheSpecs) {
+TEST(UpToDateTest, EqualVersionsAreUpToDateWhateverTheSpecs) {
   ServiceAndTask p;
   p.wanted().mutable_container()->set_image("new");
   p.service.mutable_spec_version()->set_index(7);
@@ -119,7 +119,7 @@ TEST(UpToDateTest, AnEmptyEndpointEqualsNoEndpoint) {
 }
 
 // As in SwarmKit, an empty placement equals no placement as long as nothing else differs.
-TEST(UpToDateTest, APlacementThatIsGoneConstrainsNothing) {
+TEST(UpToDateTest, RemovingAllConstraintsKeepsTheTask) {
   ServiceAndTask p;
   pb::Node node;
   p.wanted().mutable_placement()->add_constraints("node.id == elsewhere");
@@ -130,7 +130,7 @@ TEST(UpToDateTest, APlacementThatIsGoneConstrainsNothing) {
   EXPECT_FALSE(p.Dirty(&node));
 }
 
-TEST(UpToDateTest, AnotherExecutorReplacesOnlyTasksWithoutANode) {
+TEST(UpToDateTest, ChangingTheExecutorOutdatesOnlyTasksWithoutANode) {
   ServiceAndTask p;
   (*p.service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.executor"] = "oci";
   EXPECT_FALSE(p.Dirty());
@@ -141,7 +141,7 @@ TEST(UpToDateTest, AnotherExecutorReplacesOnlyTasksWithoutANode) {
   EXPECT_FALSE(p.Dirty());
 }
 
-TEST(UpToDateTest, OnlyThePortsOfDomainsConcernTasks) {
+TEST(UpToDateTest, ADomainChangeOutdatesTasksOnlyIfItsPortsChange) {
   ServiceAndTask p;
   auto& annotations = *p.service.mutable_spec()->mutable_annotations();
   std::string& label = (*annotations.mutable_labels())["swarm.domain"];

@@ -83,7 +83,7 @@ TEST(TaskWireTest, WritesTheBytesOfProtobuf) {
   }
 }
 
-TEST(TaskWireTest, WritesANewPartAtTheAddressOfAnOldOne) {
+TEST(TaskWireTest, ANewSpecAtAReusedAddressIsNotTakenFromTheCache) {
   TaskWriter writer;
   pb::TaskSpec place;
   for (const char* image : {"old", "new"}) {

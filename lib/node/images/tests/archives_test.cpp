@@ -13,7 +13,7 @@ class ArchivesTest : public testing::Test {
   Node node_;
 };
 
-TEST_F(ArchivesTest, LoadsBothFormsPlainAndCompressed) {
+TEST_F(ArchivesTest, LoadsOciAndDockerArchivesPlainAndCompressed) {
   const std::string layer = Tar({{"a", "1"}});
   const BuiltImage web =
       BuildImage({.name = "web:1", .layers = {layer, layer}, .compression = Compression::kNone});
@@ -52,7 +52,7 @@ BuiltImage WebFor(const std::string& architecture, const std::string& version) {
       {.name = "web", .layers = {Tar({{architecture, version}})}, .architecture = architecture});
 }
 
-TEST_F(ArchivesTest, ATagGathersThePlatformsOfOneVersion) {
+TEST_F(ArchivesTest, LoadsOfOneTagMergeUntilAnArchitectureIsReplaced) {
   const auto load = [this](const std::string& architecture, const std::string& version) {
     return node_.Load(DockerArchive({WebFor(architecture, version)})).value().front();
   };

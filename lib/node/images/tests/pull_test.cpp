@@ -157,7 +157,7 @@ TEST_F(PullTest, ChoosesThePlatformAndKnowsTheImageByItsIndex) {
   EXPECT_EQ(server_.requests().size(), asked);
 }
 
-TEST_F(PullTest, FiveHundredTasksAskOnceAndLayersComeInParallel) {
+TEST_F(PullTest, FiveHundredTasksShareOnePullWithParallelLayers) {
   ASSERT_EQ(
       node_.Open([](StoreOptions& options) { options.reuse_answer_for = std::chrono::hours(1); }),
       Status::Ok());
@@ -273,7 +273,7 @@ TEST_F(PullTest, ShowsTheLoginToNoOtherServer) {
   server_.Intercept(nullptr);
 }
 
-TEST_F(PullTest, TheProgramsDecideWhetherAnImageIsForAnotherArchitecture) {
+TEST_F(PullTest, ElfHeadersDecideWhetherAnImageIsForeign) {
   SKIP_UNLESS_ROOT();
   std::string own(20, '\0');
   std::ifstream("/proc/self/exe").read(own.data(), 20);
@@ -468,7 +468,7 @@ TEST_F(PullTest, FetchesDamagedBlobsAgain) {
   EXPECT_THAT(node_.Unpack("a", name_), Succeeds());
 }
 
-TEST_F(PullTest, ACancelledTaskGetsNoLeaseAndHarmsNoOther) {
+TEST_F(PullTest, ACancelledTaskGetsNoLeaseAndThePullContinues) {
   server_.Intercept([this](const Request& request) {
     if (IsLayer(request)) gate_.Pass();
     return "";

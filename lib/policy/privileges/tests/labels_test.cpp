@@ -130,7 +130,7 @@ TEST(Labels, AListGivesEachPortItsAddresses) {
   EXPECT_EQ(FormatAddresses(*ports), list);
 }
 
-TEST(Labels, AListNeverOpensAPortByMistake) {
+TEST(Labels, AnIncompleteOrMalformedAddressListIsRefused) {
   const auto error = [](const std::string& list) {
     return ReadLabels(WithPorts(list)).status().message();
   };
