@@ -11,6 +11,8 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
+// Tests `swarmctl cluster update --defaults`, which switches a cluster to a newer, numbered set of
+// default behaviours.
 class DefaultsSwitchTest : public CommandTest {
  protected:
   DefaultsSwitchTest() {

@@ -1,4 +1,4 @@
-// Commands that a cluster describes.
+// Tests the commands that swarmctl builds from the .proto files of the cluster's plugins.
 #include <absl/strings/str_replace.h>
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.pb.h>

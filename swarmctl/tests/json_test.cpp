@@ -161,7 +161,7 @@ TEST(JsonTextTest, EscapesWhatProtobufEscapes) {
     if (c >= 0xd800 && c < 0xe000) continue;
     node.mutable_id()->append(gotext::EncodeRune(c));
   }
-  EXPECT_TRUE(ToJson(node) == ByProtobuf(node)) << "too long to be shown";
+  EXPECT_TRUE(ToJson(node) == ByProtobuf(node)) << "the texts differ, and are too long to print";
 }
 
 TEST(JsonTextTest, MapsAreInTheOrderOfTheirKeys) {

@@ -8,9 +8,11 @@ namespace {
 
 using testing::HasSubstr;
 
+// Tests `swarmctl network check`. Nodes test their connections to each other, and report the
+// results in the engine labels swarm.network.*.
 class NetworkCheckTest : public CommandTest {
  protected:
-  // `label` is null for a node that does not measure.
+  // `label` has the faults that the node reports. It is null for a node that runs no tests.
   static std::string Node(const std::string& name, const std::string& address, const char* label,
                           const std::string& state = "READY") {
     std::string labels;

@@ -1,5 +1,6 @@
 // A copy of the parts of the manager's task counts that one request needs. The copy is made on the
-// monitor's loop, so that the answer can be built on the web view's loop.
+// loop of task_counts::Monitor, which keeps the counts, so that the answer can be built on the web
+// view's loop.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +27,7 @@ struct Census {
   static Census Take(const task_counts::Tally& tally, const View& view, WallTime now,
                      const std::optional<std::string>& only_service = {});
 
-  // Both by ID.
+  // Keyed by service ID and by node ID.
   std::unordered_map<std::string, OfService> services;
   std::unordered_map<std::string, OfNode> nodes;
 };

@@ -29,8 +29,10 @@ struct Range {
 // Fails with InvalidArgument if `offset` or `limit` is not a number.
 Result<Range> RangeOf(const http::ServerRequest& request);
 
-// By the service's ID.
+// The leader's notices about each service's local volumes, such as "a task waits for its data".
+// Keyed by service ID.
 using NoticesByService = std::unordered_map<std::string, std::vector<swarmd::v1::VolumeNotice>>;
+// The messages of one ListLocalVolumes stream. Together they are the list of volumes.
 using VolumeParts = std::vector<std::shared_ptr<const swarmd::v1::ListLocalVolumesResponse>>;
 
 // The cluster at one moment, and the caller who views it.

@@ -20,7 +20,8 @@ class Live {
  public:
   Live(Store& store, const Clock& clock, Loop& loop);
 
-  // Returns the service's tasks in the page's order. See TaskOrder::OfService.
+  // Returns the service's tasks in the order in which the page lists them. See
+  // TaskOrder::OfService.
   const OrderedTasks& TasksOf(const std::string& service_id);
   // Streams change notifications until the caller's grant ends, and only for objects that the
   // caller may see. `grants` may be null.

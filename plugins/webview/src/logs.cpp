@@ -13,7 +13,8 @@ namespace swarm::webview {
 namespace {
 
 constexpr std::int64_t kInitialLines = 100;
-// One line more than the page keeps, so that the page can tell that lines are missing.
+// The limit for a request with `since` or `until`. It is one line more than the page keeps, so that
+// the page can tell that lines are missing.
 constexpr std::int64_t kLinesOfPeriod = 2001;
 constexpr std::int64_t kLastLines = 10;
 constexpr std::size_t kMostFollowedTasks = 100;

@@ -67,8 +67,8 @@ PageServer::PageServer(InstanceContext& context)
       url_(Status(
           Code::kFailedPrecondition,
           "the web view is off\nhint: set `listen` for the webview plugin, and restart swarmd")) {
-  // Calling Gateway::membership has a side effect: a locked node then waits to be unlocked instead
-  // of exiting. That must not happen with version 1 of the configuration.
+  // Do not call Gateway::membership if swarmd.yaml has `version: 1`. The call has a side effect: a
+  // locked node then waits to be unlocked instead of exiting.
   Gateway* gateway = FindGateway(context);
   if (is_version2_or_later_ && gateway != nullptr) membership_ = gateway->membership();
 }

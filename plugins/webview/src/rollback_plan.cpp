@@ -38,6 +38,7 @@ Result<rollout::ServicePlan> PlanFromStore(const api::Release& target, const api
   });
   (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
+    // Despite its name, this map also gives the names of nodes.
     facts.networks[node.id()] = node.description().hostname();
     return true;
   });

@@ -1,5 +1,5 @@
-// Keeps the tasks of recently viewed services in the page's order, so that requests need not sort
-// them again.
+// Keeps the tasks of recently viewed services in the order in which the page lists them, so that
+// requests need not sort them again.
 #pragma once
 
 #include <list>

@@ -19,10 +19,11 @@ class VolumeCache {
  public:
   explicit VolumeCache(std::shared_ptr<Loop> loop);
 
-  // Returns the notices of all services. While there is no leader, the last notices received
-  // remain.
+  // Returns the leader's notices about the volumes of all services, such as "a task waits for its
+  // data". While there is no leader, the last notices received remain.
   const NoticesByService& notices() const { return notices_; }
   // Calls `done` when `notices` is up to date, or when the leader has not answered for a moment.
+  // Here and in List, `own` is the web view's own channel, without a user's identity.
   void RefreshNotices(Channel& own, Function<void()> done);
   // Passes `done` the volumes that the caller may see.
   void List(const std::shared_ptr<Channel>& own, const access::Caller& caller,

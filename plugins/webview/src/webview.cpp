@@ -48,8 +48,8 @@ Json ReadObject(const Snapshot& cluster, const ObjectPath& path) {
   return Json::value_t::discarded;
 }
 
-// Returns the ID of the only service whose health the request needs. Returns "" if it needs that of
-// no service, and nullopt if it needs that of all services.
+// Returns the ID of the only service whose health the request needs. Returns "" if the request
+// needs no service's health, and nullopt if it needs the health of all services.
 std::optional<std::string> ServiceToJudge(const http::ServerRequest& request,
                                           const std::string& path) {
   if (path == "/overview" || path == "/stacks" || path == "/services") return std::nullopt;

@@ -1,4 +1,4 @@
-// swarmctl access: grant, ls, revoke.
+// swarmctl access: grant, inspect, ls, renew, revoke, update.
 #include <chrono>
 #include <cstdint>
 #include <string>

@@ -22,6 +22,8 @@ base::Fd ConnectToSocket(const std::string& path) {
 
 bool AcceptsPlaintext(const std::string& path) {
   constexpr int kOfferTimeoutMilliseconds = 50;
+  // Close the sending side without sending anything. A swarmd that accepts plaintext answers that
+  // with kPlaintextOffer.
   const base::Fd fd = ConnectToSocket(path);
   pollfd readable{fd.get(), POLLIN, 0};
   if (!fd || shutdown(fd.get(), SHUT_WR) != 0 || poll(&readable, 1, kOfferTimeoutMilliseconds) != 1)

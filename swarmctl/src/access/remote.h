@@ -23,8 +23,9 @@ bool IsRemoteAddress(const std::string& socket);
 Status CheckRemoteAddress(const std::string& address, bool with_grant);
 
 // Returns an environment whose `connect` also accepts remote addresses, singly or separated by
-// commas. `folder` is a grant's folder, kGrantInVariable, or empty for no grant. `check` may be
-// null. `environment` must outlive the result, and the result must outlive its channels.
+// commas. `folder` is a grant's folder, kGrantInVariable, or empty for no grant. `check` verifies
+// that a manager belongs to the intended cluster, and may be null. `environment` must outlive the
+// result, and the result must outlive its channels.
 Environment WithCredentials(const Environment& environment, const std::string& folder,
                             const SshOptions& ssh, const CheckCluster& check);
 

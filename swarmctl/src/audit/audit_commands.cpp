@@ -74,10 +74,11 @@ std::string UserOf(const api::AuditRecord& record) {
   return record.user_kind() + (record.user().empty() ? "" : ":") + record.user();
 }
 
-// The hints fetch the names from the managers only when a record first needs an ID resolved.
+// Returns the lookup that turns the IDs of networks and nodes in a record into names. It fetches
+// the names from the managers at its first use.
 changes::Hints HintsFrom(Client& client) {
   using Names = std::optional<std::map<std::string, std::string>>;
-  // All copies of the hints share the names.
+  // All copies of the lookup share the names.
   return {[&client, shared = std::make_shared<Names>()](const std::string& id) {
     Names& names = *shared;
     if (!names) names = NamesById(client);

@@ -69,6 +69,7 @@ Result<BackupCoverage> GetBackupCoverage(Invocation& run) {
 
 Status RequireCurrentLeader(Invocation& run, const std::string& what) {
   const auto coverage = GetBackupCoverage(run);
+  // Only leaders of release 0.5.0 or later set `knows_parts`.
   if (!coverage.ok() || coverage->knows_parts()) return Status::Ok();
   return {Code::kFailedPrecondition, what + " needs swarmd 0.5.0 or later on all managers"};
 }
@@ -104,7 +105,8 @@ FlagSpec BackupTimeFlag() {
 Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run) {
   std::string text = Trim(run.flags.String("at"));
   if (text.ends_with(" UTC")) text.resize(text.size() - 4);
-  // A date without a time means the last second of that day, and likewise for a minute.
+  // A date without a time means the last second of that day, and a time without seconds means the
+  // last second of that minute.
   constexpr std::string_view kEnd = "0000-00-00T23:59:59Z";
   if (text.size() >= 10 && text[4] == '-') {
     text += kEnd.substr(std::min(text.size(), kEnd.size()));

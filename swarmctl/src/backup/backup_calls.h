@@ -30,6 +30,7 @@ class BackupDisplay {
   SteadyTime shown_at_;
 };
 
+// Returns the data of `backup ls`: what is backed up, when it was last saved, and what is left out.
 Result<BackupCoverage> GetBackupCoverage(Invocation& run);
 // Fails if the leader is older than release 0.5.0. `what` names the flag or the command that such a
 // leader would ignore or not know.

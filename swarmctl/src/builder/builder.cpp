@@ -280,7 +280,8 @@ Result<std::string> LoadImage(Invocation& run, Builder builder, const std::vecto
                     "the manager did not store all platforms of the image; upgrade the manager, or "
                     "give the service a single `platform`");
     }
-    // Each later load warns that the tag keeps its earlier platforms. That is intended, so hide it.
+    // Show the warnings only for the first platform. Loading a further platform warns that the tag
+    // keeps its earlier platforms, which is intended here.
     if (platforms <= 1) {
       for (const std::string& warning : loaded.warnings()) run.Warn(OneLine(warning));
     }

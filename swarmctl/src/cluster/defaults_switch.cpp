@@ -14,7 +14,8 @@
 namespace swarm::ctl {
 namespace {
 
-// The leader also checks the managers, but not with --dry-run, and not if it is too old itself.
+// Fails if a manager is too old for the new defaults, and warns of other old nodes. The leader also
+// checks the managers, but not with --dry-run, and not if it is too old itself.
 Status CheckNodesForDefaults(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListNodesResponse>(
                                                "ListNodes", pb::ListNodesRequest()));
@@ -46,7 +47,8 @@ Result<swarmd::v1::ListVolumeNoticesResponse> AskLeaderForNotices(
   return found;
 }
 
-// Only the leader knows which mounts tie a service to a node.
+// Adds to `names` the services whose mounts will tie them to a node. Only the leader knows which
+// mounts do so, so this function reads the leader's notices about volumes.
 Status AddTiedServices(Invocation& run, const swarmd::v1::ListVolumeNoticesRequest& request,
                        std::set<std::string>* names) {
   using swarmd::v1::VolumeNotice;

@@ -69,8 +69,8 @@ using WrittenBinds = std::map<std::pair<std::string, std::string>, WrittenBind>;
 // `version` and the order of the files. A secret or config with the `environment` of an included
 // project has `content` instead, if only that project's variables have the value.
 //
-// The reader does not check that the services, networks, volumes, secrets and configs exist that a
-// service names. It only removes a dependency with `required: false` on a service that is not
+// ReadProject does not check whether the services, networks, volumes, secrets and configs that a
+// service names exist. It only removes a dependency with `required: false` on a service that is not
 // there.
 struct Project {
   config::Node root;

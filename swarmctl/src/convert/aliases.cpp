@@ -74,8 +74,8 @@ Status AddLink(Conversion& all, const Fields& link, ServiceDraft& service, Draft
 }  // namespace
 
 Status ConvertAliases(Conversion& all, Drafts& drafts) {
-  // If the cluster's defaults are older than version 3, add no aliases. The changed specs would
-  // replace the tasks that an earlier swarmctl deployed.
+  // Add aliases only if the cluster has defaults 3 (`swarmctl cluster update --defaults`). In other
+  // clusters, the changed specs would replace the tasks that an earlier swarmctl deployed.
   if (!all.stack.follows_compose) {
     for (const auto& [key, service] : drafts) {
       for (const config::Entry& entry : service.fields.entries()) {

@@ -1,4 +1,5 @@
-// Access to a map of a project. The reader has checked its keys and the shapes of their values.
+// Read access to a YAML map of a Compose project. ReadProject has already checked its keys and the
+// shapes of their values.
 #pragma once
 
 #include <google/protobuf/duration.pb.h>

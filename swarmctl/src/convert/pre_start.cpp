@@ -1,4 +1,5 @@
-// The key `pre_start` of a service. As under Compose, a step has the service's image, variables,
+// The key `pre_start` of a service, which lists commands ("steps") that run before the service
+// starts. Each step becomes a job. As under Compose, a step has the service's image, variables,
 // mounts and networks, but not its user, entrypoint, limits or privileges.
 #include <absl/strings/str_cat.h>
 

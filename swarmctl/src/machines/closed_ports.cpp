@@ -19,7 +19,8 @@
 namespace swarm::ctl {
 namespace {
 
-// How long to wait for the measurements. A node reports a fault after about 20 seconds.
+// How long to wait for the nodes to test their connections to each other. A node reports a fault
+// after about 20 seconds.
 constexpr Duration kPathMeasurementTimeout = std::chrono::seconds(75);
 
 struct PathEnd {
@@ -31,7 +32,7 @@ PathEnd EndOf(const pb::Node& node) {
   return {node.description().hostname(), network_report::NodeAddress(node)};
 }
 
-// Returns the node's end of its overlay paths, which may have a separate address.
+// Like EndOf, but with the address for overlay traffic (--data-path-addr), if the node has one.
 PathEnd OverlayEndOf(const pb::Node& node) {
   const auto& labels = node.description().engine().labels();
   const auto address = labels.find(network_report::kDataPathLabel);

@@ -1,5 +1,5 @@
-// Keeps the builds and settings that `plugin install` replaces. If the new build fails, the
-// operator may have no other copy of them.
+// Keeps the plugin's builds (its .so files) and settings that `plugin install` replaces. If the new
+// build fails, the operator may have no other copy of them.
 #pragma once
 
 #include <map>

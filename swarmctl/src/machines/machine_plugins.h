@@ -20,7 +20,7 @@ struct MachinePlugin {
     return (own_file || !builds.empty()) && (settings || !section.empty() || runs);
   }
 
-  // `settings` and `builds` come from `swarmctl plugin install`.
+  // `settings` and `builds` (the plugin's .so files) come from `swarmctl plugin install`.
   std::optional<std::string> settings;
   std::map<std::string, std::string> builds;  // digests, by path
   // The next three fields describe what the operator has set up by hand.

@@ -42,8 +42,8 @@ Status CheckPluginRuns(const RemoteMachine& machine, const pb::Node& node,
   return fault == labels.end() ? Status::Ok() : machine.Error(Escaped(fault->second));
 }
 
-// Adds the files that the machine lacks to `changes`. All `builds` belong to one plugin. Without
-// `settings`, the plugin keeps its current settings.
+// Adds the files that the machine lacks to `changes`. `builds` are the .so files of one plugin, for
+// different CPUs and releases. Without `settings`, the plugin keeps its current settings.
 Status PlanInstallation(const RemoteMachine& machine, MachinePlugins& present,
                         const std::string& name, const std::vector<const PluginBuild*>& builds,
                         const std::optional<std::string>& settings, FileChanges* changes) {

@@ -42,8 +42,8 @@ struct PortProbe {
 // Threading: [blocking]. Errors name the machine.
 class RemoteMachine {
  public:
-  // Logs in and reads the facts, without changing anything. `password` is the last password that
-  // sudo accepted on any machine. If sudo refuses it here, the user is prompted.
+  // Logs in and reads the MachineFacts, without changing anything. `password` is the last password
+  // that sudo accepted on any machine. If sudo refuses it here, the user is prompted.
   static Result<RemoteMachine> Open(Invocation& run, const std::string& address,
                                     std::string* password);
 

@@ -58,7 +58,8 @@ Status RollingChange::Apply() {
       SWARM_RETURN_IF_ERROR(machines_.at(node.id()).AllowUser());
   }
   SWARM_RETURN_IF_ERROR(SaveMachines(run_, cluster_.id(), addresses_));
-  // An earlier run may have stopped because one of the already changed nodes did not come back.
+  // First wait for the nodes that already have the change. An earlier run may have stopped because
+  // one of them did not come back.
   for (const auto& [id, step] : up_to_date_) SWARM_RETURN_IF_ERROR(AwaitNodeReady(id));
   SWARM_RETURN_IF_ERROR(CheckChangedNodes());
   if (pending_.empty()) {
@@ -79,7 +80,8 @@ Status RollingChange::Apply() {
   return {};
 }
 
-// Calls fail for a moment after the manager that answers them has restarted.
+// Repeats `attempt` for up to `limit`, because calls fail for a moment after the manager that
+// answers them has restarted.
 Status RollingChange::Retry(const std::function<Status()>& attempt, Duration limit) {
   const SteadyTime end = run_.environment.steady() + limit;
   for (;;) {
@@ -280,7 +282,7 @@ Status RollingChange::CheckChangedNodes() {
   const Status status = check();
   if (status.ok()) return {};
   // Wait and check again: a node keeps reporting a fault for a minute after the fault has ended, so
-  // the report may be about the former build.
+  // the report may be about a plugin's former build.
   run_.Warn(status.message() + ". Waiting 70 s for the fault to end");
   run_.Flush();
   return Retry(

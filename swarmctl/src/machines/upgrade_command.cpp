@@ -53,8 +53,8 @@ class ClusterUpgrade {
                            ? "starts " + files.release
                            : "from " + facts.release + " to " + files.release;
     SWARM_ASSIGN_OR_RETURN(const FileChanges changes, PlanPlugins(node, machine, files, &text));
-    // Sending the builds early is safe even if swarmd restarts before the upgrade, because the
-    // running release ignores builds for another release.
+    // Sending the plugins' new builds early is safe even if swarmd restarts before the upgrade,
+    // because the running release ignores builds for another release.
     const auto send = [&machine, files, changes]() -> Status {
       if (!changes.empty()) SWARM_RETURN_IF_ERROR(PutFiles(machine, changes));
       return machine.Upload(files);

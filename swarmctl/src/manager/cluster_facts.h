@@ -1,5 +1,5 @@
-// Reads the cluster facts that affect placement, and warns of placements that may surprise the
-// user.
+// Reads the facts that affect placement, such as the nodes and the networks' drivers, and warns of
+// placements that may surprise the user.
 #pragma once
 
 #include <string>

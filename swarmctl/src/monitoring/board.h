@@ -23,7 +23,8 @@ class Board {
  public:
   void Apply(const Feed::News& news);
   // Makes the board show the leader's counts and a sample of tasks instead of all tasks, for a
-  // large cluster. The summary applies until Apply gets news with `anew` set.
+  // large cluster. The summary applies until Apply gets a fresh start of the feed
+  // (Feed::News::anew).
   void SetSummary(const ::swarmd::v1::GetTaskSummaryResponse& summary);
   const std::map<std::string, pb::Service>& services() const { return services_; }
   const std::map<std::string, pb::Task>& tasks() const { return tasks_; }
@@ -71,7 +72,8 @@ class Board {
   std::vector<Row> TaskRows(WallTime now);
   std::vector<pb::Task*> SortedTasks();
   const ::swarmd::v1::NodeUsage& UsageOfNode(const std::string& id) const;
-  // Counts the nodes that are up, but have a condition or an unavailable executor.
+  // Counts the nodes that are up, but have a fault, such as a full disk, or an unavailable
+  // executor.
   std::size_t CountImpairedNodes() const;
   bool KnowsDisks() const;
   bool IsUp(const std::string& node) const;

@@ -33,7 +33,8 @@ std::string LinesOfUnchecked(const Findings& findings) {
   return out;
 }
 
-// A service that is stopped or still starting is not a problem, but may be what the user looks for.
+// Counts the services by state, and names those that are neither running nor complete. A service
+// that is stopped or still starting is not a problem, but may be what the user looks for.
 Result<std::string> StatesOfServices(Invocation& run, const std::string& stack) {
   pb::ListServicesRequest request;
   if (!stack.empty()) (*request.mutable_filters()->mutable_labels())[access::kStackLabel] = stack;

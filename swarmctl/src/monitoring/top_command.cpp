@@ -1,4 +1,4 @@
-// swarmctl top.
+// swarmctl top. This file fetches the data, and the "board" (board.h) holds and draws it.
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -27,7 +27,8 @@ constexpr Duration kPollInterval = 2s;
 constexpr int kPauseToPollRatio = 4;
 // Usage figures are shown as unknown if the leader has not answered within this time.
 constexpr Duration kUsageTimeout = 10s;
-// The interval is long because the leader has to read the services' tasks for each request.
+// How often to ask for the leader's notices about volumes. The interval is long because the leader
+// has to read the services' tasks for each request.
 constexpr Duration kNoticesInterval = 10s;
 
 // Above this number of tasks, the board shows the leader's counts and a sample instead of all
@@ -35,8 +36,9 @@ constexpr Duration kNoticesInterval = 10s;
 constexpr std::size_t kMostFollowedTasks = 5000;
 constexpr std::uint32_t kSampleSize = 2000;
 
-// Gives the board its nodes, services and tasks. After the start it never blocks on a summary,
-// because the keys must work while the leader is unreachable.
+// Gives the board its nodes, services and tasks. After the start it never blocks on a summary (the
+// leader's task counts, with a sample of tasks), because the keys must work while the leader is
+// unreachable.
 class BoardSource {
  public:
   BoardSource(Invocation& run, Board& board) : run_(run), board_(board) {}
@@ -208,7 +210,8 @@ class RepeatedCall {
   SteadyTime next_call_at_ = SteadyTime::min();
 };
 
-// Gives the board the notices that make a service degraded.
+// Gives the board the leader's notices about volumes, because missing data makes a service
+// degraded.
 void PollNotices(RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse>& call, Board& board,
                  Duration max_wait) {
   const auto notices = call.Poll(max_wait, [&board]() -> std::optional<Payload> {

@@ -4,7 +4,8 @@
 
 namespace swarm::ctl {
 
-// Without an ingress network, nodes cannot measure their tunnels.
+// Returns whether the cluster has an ingress network. Without it, nodes cannot test the overlay
+// tunnels between them.
 bool HasIngress(Client& client, const pb::ListNodesResponse& all);
 
 // swarmctl network check.

@@ -8,7 +8,8 @@
 
 namespace swarm::ctl {
 
-// Returns why such nodes are down, by node ID. The map is empty if the manager knows no engines.
+// Returns an entry for each such engine, keyed by node ID. Its value says why the node is down, and
+// may be empty. The map is empty if the manager knows no engines.
 std::map<std::string, std::string> EngineReasons(Client& client);
 
 }  // namespace swarm::ctl

@@ -109,12 +109,12 @@ Result<std::set<std::string>> WritableBindSources(Client& client) {
 // also moves other volumes.
 Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std::string>* tried) {
   SWARM_ASSIGN_OR_RETURN(const auto found, ListDataOnNode(run.client, node, tried->empty()));
-  // A warning means that the list may be incomplete, so refuse.
+  // Fail if the leader sent a warning, because the list may then be incomplete.
   if (!found.warnings().empty()) return Status(Code::kFailedPrecondition, found.warnings(0));
   const std::vector<LocalVolume> copies = ExistingCopies(found);
   // Fail on immovable data now, before a move stops any task.
   for (const LocalVolume& copy : copies) {
-    // A preexisting folder may exist on other nodes too.
+    // Skip a folder that swarmd did not create, because it may exist on other nodes too.
     if (!HoldsDataOfSlot(copy) || copy.volume().preexisting()) continue;
     const std::string& name = copy.volume().name();
     if (copy.immovable().empty() && !tried->contains(name)) continue;
@@ -175,7 +175,8 @@ Result<DataToRetire> FindDataToRetire(Client& client, const pb::Node& node) {
 }
 
 // The node is not paused during the moves. On a paused node, a task that crashes or whose move
-// fails could not restart, and with earlier defaults it might start elsewhere without its data.
+// fails could not restart, and in a cluster with defaults 1 or 2 (`cluster update --defaults`) it
+// might start elsewhere without its data.
 Status MoveVolumesAway(Invocation& run, const pb::Node& node) {
   const std::string name = NodeForHint(run.client, node);
   std::set<std::string> tried;

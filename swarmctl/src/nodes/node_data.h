@@ -1,4 +1,5 @@
-// The local volumes of a node that is drained, is removed or leaves.
+// The local volumes of a node that is drained, is removed or leaves. A "copy" is a volume's data on
+// one node.
 #pragma once
 
 #include <vector>

@@ -110,8 +110,8 @@ bool CanRunOneOff(const pb::ServiceSpec& spec, const pb::Node& node) {
 }
 
 // Returns the node to use if no volume copy decides. Bind mounts and network shares have no copies,
-// but may exist only where the service runs. A service with the project label prefers its project's
-// node, if that node can run the job.
+// but may exist only where the service runs. A service with the label swarm.project-node prefers
+// the node of its Compose project, if that node can run the job.
 Result<std::optional<pb::Node>> NodeOfService(Client& client, const pb::Service& service) {
   const auto& mounts = service.spec().task().container().mounts();
   const auto is_of_node = [](const pb::Mount& mount) {
@@ -236,7 +236,8 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
   labels = original.annotations().labels();
   KeepInheritedLabels(&labels);
   labels[jobs::kRunOfLabel] = original.annotations().name();
-  // With this policy the job claims no volume. The constraint below places it on the data's node.
+  // With this policy, the leader does not record the volumes as the job's data. The constraint
+  // below places it on the data's node.
   labels[std::string(volumes::kPolicyLabel)] = std::string(volumes::kDisposable);
   job.mutable_replicated_job()->set_max_concurrent(1);
   job.mutable_replicated_job()->set_total_completions(1);

@@ -11,7 +11,7 @@
 
 namespace swarm::ctl {
 
-// A literal brace in a template.
+// The Go template that produces a literal "{".
 constexpr const char* kEscapedBrace = R"({{"{"}})";
 
 // The replica of the service whose data the job sees.

@@ -7,8 +7,8 @@
 namespace swarm::ctl {
 
 // Returns `kept`, but with the current values of the fields that a rollback does not undo: the
-// login, the restart count, and the autoscaler's replica count. `stored` is null if the service has
-// been removed.
+// registry login, the restart count, and the autoscaler's replica count. `stored` is null if the
+// service has been removed.
 Result<pb::ServiceSpec> EarlierSpec(Invocation& run, Logins& logins, const pb::ServiceSpec& kept,
                                     const pb::Service* stored);
 

@@ -8,9 +8,11 @@
 
 namespace swarm::ctl {
 
-// Also replaces the placeholders in the plan's services by the IDs of the created objects.
+// The plan's services refer to new objects by placeholder IDs. This function also replaces those by
+// the real IDs.
 Status WriteObjects(Invocation& run, Plan* plan);
-// The release is already running, so a failure is only a warning.
+// Removes the secrets and configs that the plan lists as obsolete. The release is already running,
+// so a failure is only a warning.
 void RemoveObsoleteObjects(Invocation& run, const Plan& plan);
 
 }  // namespace swarm::ctl

@@ -49,8 +49,9 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
   std::map<std::string, std::vector<pb::Secret>> candidates;  // by the name in the files
   for (const pb::Secret& stored : state->secrets) {
     const std::string& name = services::NameInStack(stored);
-    // A version that an earlier swarmctl created may lack the labels, so also try the name without
-    // its suffix.
+    // Each new content of a secret is stored as a "version", whose name has a suffix. A version
+    // that an earlier swarmctl created may lack the label with the plain name, so also try the name
+    // without its suffix.
     for (const std::string& of : {name, name.substr(0, name.rfind('-'))}) {
       if (declared.contains(of)) candidates[of].push_back(stored);
       if (name.find('-') == std::string::npos) break;

@@ -35,13 +35,14 @@ struct ClusterState {
   std::set<std::string> moved_tags;
   // The digests that the last release recorded, by service ID.
   std::map<std::string, std::string> digests;
-  bool pins_tags = false;  // if true, a service follows a moved tag only on request
+  bool pins_tags = false;  // if true, a service keeps its image when the tag moves
   // True if the stack has encrypted networks, but the ingress network is not encrypted.
   bool has_unencrypted_ingress = false;
   services::ClusterFacts facts;
 };
 
-// Changes nothing in the cluster. `keeps_data` is MountFacts::keeps_data.
+// Changes nothing in the cluster. `keeps_data` says whether the cluster has defaults 3 (`swarmctl
+// cluster update --defaults`).
 Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack, bool keeps_data);
 
 Result<pb::ListServicesResponse> AllServices(Client& client);

@@ -76,8 +76,9 @@ Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
   return Status::Ok();
 }
 
-// Lets services that were written for Compose start unhealthy. Call it only if the leader runs
-// release 0.4.0 or later, because an older leader refuses this label from a deployer.
+// Labels the services without `deploy`, so that, as under Compose, a failing health check does not
+// stop a task that was never healthy. Call it only if the leader runs release 0.4.0 or later,
+// because an older leader refuses this label from a deployer.
 void LabelComposeServices(convert::Stack* stack) {
   for (auto& [key, service] : stack->services) {
     if (service.has_deploy || IsJob(service.spec)) continue;

@@ -29,9 +29,10 @@ bool HasUsedItsMounts(const pb::Task& task) {
          (status.state() != pb::REJECTED && !status.container().container_id().empty());
 }
 
-// A deployment with Docker's client drops the location labels, and resolves relative paths against
-// its own copy of the project. If no task has started since then, the data is still at the last
-// task's mounts, so put that task's spec and location labels back into `service`.
+// A deployment with Docker's client drops the location labels, which record where each project path
+// lives in the cluster (mount_locations.h). It also resolves relative paths against its own copy of
+// the project. If no task has started since then, the data is still at the last task's mounts, so
+// put that task's spec and location labels back into `service`.
 Status UseMountsOfLastTask(Client& client, pb::Service* service) {
   pb::ListTasksRequest::Filters filters;
   filters.add_service_ids(service->id());

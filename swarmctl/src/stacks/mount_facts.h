@@ -13,9 +13,10 @@
 
 namespace swarm::ctl {
 
+// With defaults 3 (`swarmctl cluster update --defaults`), tasks stay with the data in their mounts.
 struct MountFacts {
-  bool keeps_data = false;      // whether the cluster has version 3 of the defaults
-  bool has_data_rules = false;  // keeps_data && LeaderHasDataRules (see data_plan.h)
+  bool keeps_data = false;      // whether the cluster has defaults 3
+  bool has_data_rules = false;  // keeps_data, and the leader has release 0.4.0 or later
   // The rest is read only if the stack's mounts need it.
   LocalNode here;
   std::map<std::string, pb::Node> nodes;        // by ID

@@ -1,4 +1,5 @@
-// Plans the secrets or the configs of a stack. service/payload_version.h explains their versions.
+// Plans the secrets or the configs of a stack. Their content cannot change, so each new content is
+// stored as a "version" under a new name (service/payload_version.h).
 #pragma once
 
 #include <absl/strings/str_cat.h>

@@ -1,5 +1,5 @@
 // Handles the bind mounts that keep their sources: mounts with an absolute source, and all bind
-// mounts if the cluster's defaults are older than version 3.
+// mounts unless the cluster has defaults 3 (`swarmctl cluster update --defaults`).
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>

@@ -51,7 +51,8 @@ bool StartsTasks(const ServiceStep& step) {
   return step.action == Action::kUpdate ? step.replaces_tasks : step.action != Action::kNone;
 }
 
-// The values of convert::kPreStartLabel, by StackService::pre_start_of.
+// The values of convert::kPreStartLabel, a counter that is raised to rerun a service's `pre_start`
+// steps. Keyed by that service's key in the Compose file.
 using PreStartRuns = std::map<std::string, std::uint64_t>;
 
 // Returns the stored values of that label. The highest value counts, because a deployment may have
@@ -338,8 +339,9 @@ class Planner {
             HaveSameImage(step.spec, step.stored->spec()));
   }
 
-  // Reruns the migration jobs of changed services. A job with a bind mount is rerun because its
-  // files on the node may have changed unnoticed, and Compose runs the job each time.
+  // Reruns the migrations of changed services: the one-time jobs that they wait for in
+  // `depends_on`. A job with a bind mount is rerun because its files on the node may have changed
+  // unnoticed, and Compose runs the job each time.
   void RepeatMigrations() {
     const auto is_bind = [](const pb::Mount& mount) { return mount.type() == pb::Mount::BIND; };
     // A service comes after its dependencies, so going backwards also covers a chain of jobs.
@@ -395,7 +397,8 @@ class Planner {
     }
   }
 
-  // Returns whether the service has an obstacle.
+  // Adds an obstacle or a warning to the plan if no node can run the service. Returns whether that
+  // is the case.
   bool ReportObstacle(const convert::StackService& service, const ServiceStep& step) {
     const auto obstacle = FindObstacle(step.spec, facts_);
     if (!obstacle) return false;

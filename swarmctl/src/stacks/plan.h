@@ -39,7 +39,7 @@ struct PayloadPlan {
     Spec spec;
   };
   std::vector<Write> writes;
-  // Superseded versions that no service will use or can roll back to.
+  // Objects with superseded content, which no service will use or can roll back to.
   std::vector<const Object*> obsolete;
 };
 

@@ -60,8 +60,9 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
   for (auto& [key, service] : stack->services) {
     const bool is_new = !before.contains(service.spec.annotations().name());
     const pb::ServiceSpec& old = before[service.spec.annotations().name()];
-    // If other stored services have the project label, a service with several replicas lacks it
-    // only because of its replicas. It gets the label once the file no longer asks for them.
+    // If other stored services have the label swarm.project-node, a service with several replicas
+    // lacks it only because of its replicas. It gets the label once the file no longer asks for
+    // them.
     const bool was_spread = is_project && old.replicated().replicas() > 1;
     const bool in_project = leader_knows_label && !AsksForCluster(*stack, key) &&
                             (is_new || together || was_spread || project::HasNodeLabel(old));
@@ -78,8 +79,8 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
       labels.insert({std::string(project::kNodeLabel),
                      FindLabel(old, project::kNodeLabel).value_or(*machine)});
     }
-    // Keep a machine label that an earlier release or `service update` has set. A file could set it
-    // only with `deploy`.
+    // Keep the label swarm.machine, which ties the service to one machine, if an earlier release or
+    // `service update` has set it. A file could set it only with `deploy`.
     const auto chosen = FindLabel(old, volumes::kMachineLabel);
     const bool keeps = chosen && (has_port || !service.has_deploy) && !(together && in_project);
     if (keeps || needs_machine)

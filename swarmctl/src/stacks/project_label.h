@@ -8,8 +8,8 @@
 
 namespace swarm::ctl {
 
-// A stored service without the project label gets it only with --together, so that the service
-// stays where it is.
+// A stored service without the label swarm.project-node gets it only with --together, so that the
+// service stays where it is.
 Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
                         convert::Stack* stack);
 

@@ -69,7 +69,7 @@ class MountPlacer {
     for (const auto& [path, location] : earlier_) {
       if (location.has_data()) data_.emplace(SourceOf(path), location);
     }
-    // A folder comes before the paths in it.
+    // The map's order places a folder before the paths inside it.
     for (auto& [source, path] : paths_) Place(path);
     for (auto& [key, service] : stack_.services) Finish(key, &service);
     return std::move(report_);
@@ -139,8 +139,8 @@ class MountPlacer {
     // The services' names, by the description of the location that they get.
     std::map<std::string, std::set<std::string>> users;
     for (const PathUse& use : path.uses) {
-      // Let a service keep its own location: with defaults before version 3, two services may have
-      // got folders on different nodes.
+      // Let a service keep its own location: before the cluster had defaults 3 (`swarmctl cluster
+      // update --defaults`), two services may have got folders on different nodes.
       const MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
       const bool keeps = chosen->has_data() && (own.kind == Kind::kVolume || HasUsedBind(use, own));
       const MountLocation& location = keeps ? own : *chosen;
@@ -459,7 +459,7 @@ class MountPlacer {
   std::map<std::string, std::string> writers_;  // a service's name for each writable source
   // The ID of the node to which each service is tied.
   std::map<const pb::ServiceSpec*, std::string> ties_;
-  std::set<const convert::Bind*> replaced_;  // the binds that shipments replace
+  std::set<const convert::Bind*> replaced_;  // the binds that copied files replace
   ShipmentSize shipped_;
   MountReport report_;
 };

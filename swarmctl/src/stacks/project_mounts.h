@@ -16,8 +16,8 @@ struct MountReport {
 };
 
 // Changes the mounts, secrets, labels and constraints of the stack's services, and consumes their
-// `binds`. Reads this machine's files, but writes none. If the cluster's defaults are older than
-// version 3, it only warns.
+// `binds`. Reads this machine's files, but writes none. Unless the cluster has defaults 3
+// (`swarmctl cluster update --defaults`), it only warns.
 MountReport PlaceMounts(const MountFacts& facts, convert::Stack* stack);
 
 // The parts of PlaceMounts for the binds that keep their sources, in plain_binds.cpp.

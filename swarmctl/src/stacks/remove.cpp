@@ -124,8 +124,9 @@ std::string NodeOfBind(Client& client, const pb::Service& service, const std::st
   return nodes.ok() && nodes->size() == 1 ? *nodes->begin() : "";
 }
 
-// Returns the sources of writable bind mounts that are not among `recorded`. With defaults before
-// version 3, a project's relative sources cannot be distinguished from absolute sources.
+// Returns the sources of writable bind mounts that are not among `recorded`, the data that the
+// leader knows. Without defaults 3 (`swarmctl cluster update --defaults`), a project's relative
+// sources cannot be distinguished from absolute sources.
 std::vector<LocalVolume> UnrecordedBinds(Client& client, const pb::ListServicesResponse& own,
                                          const std::vector<LocalVolume>& recorded) {
   std::set<std::pair<std::string, std::string>> binds;  // the source, and the node's ID

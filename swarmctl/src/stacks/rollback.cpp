@@ -91,6 +91,7 @@ class StackRollback {
     if (!releases.empty()) facts.newest = &*releases.rbegin();
     for (const pb::Network& network : state.networks.networks())
       facts.networks[network.id()] = NameOf(network);
+    // Despite its name, `facts.networks` also gives the names of nodes.
     for (const pb::Node& node : state.facts.nodes)
       facts.networks[node.id()] = node.description().hostname();
     SWARM_ASSIGN_OR_RETURN(facts.spared, ServicesWithUnnamedVolumes(state));
@@ -108,7 +109,7 @@ class StackRollback {
       if (IsServiceOf(target_.stack(), service) && !target_.services().contains(NameOf(service)))
         later[service.id()] = NameOf(service);
     }
-    // Only a leader of an older release deletes such volumes instead of retaining them.
+    // A leader of release 0.4.0 or later retains such volumes, so it may remove every service.
     if (later.empty() || LeaderHasDataRules(run_.client)) return out;
     ListLocalVolumesRequest request;
     request.set_refresh(true);

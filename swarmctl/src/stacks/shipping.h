@@ -15,9 +15,9 @@ inline bool IsProjectFile(const pb::Annotations& secret) {
   return secret.labels().contains(kProjectFileLabel);
 }
 
-// Mounts the shipment in the container at the target of `bind`. The caller removes the bind mount
-// only after all shipments are added, because this function uses the container's mounts to skip the
-// files that another mount would hide.
+// Mounts the shipment (the files of a bind mount's source) in the container at the target of
+// `bind`. The caller removes the bind mount only after all shipments are added, because this
+// function uses the container's mounts to skip the files that another mount would hide.
 void AddShipment(const Shipment& shipment, const convert::Bind& bind, pb::ContainerSpec* container,
                  convert::Stack* stack);
 

@@ -9,7 +9,8 @@
 
 namespace swarm::ctl {
 
-// Returns the stack service that has this `container_name`, network alias or key, or nullopt.
+// Returns the stack service that has this `container_name`, network alias or key under `services`,
+// or nullopt.
 // Several matches are an error. In a project's folder, a key refers to that project's service.
 Result<std::optional<pb::Service>> FindServiceByShortName(Invocation& run, const std::string& name);
 

@@ -208,8 +208,8 @@ Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan,
   if (plan->errors.empty() && !run.flags.Bool("no-validate")) {
     SWARM_RETURN_IF_ERROR(Validate(run, builds, plan));
   }
-  // Report obstacles only if the manager refused nothing, because the advice to wait for new nodes
-  // would not help with a refusal.
+  // Report obstacles (reasons why no node can run a service) only if the manager refused nothing,
+  // because the advice to wait for new nodes would not help with a refusal.
   const bool reports_obstacles = plan->errors.empty() && !run.flags.Bool("no-validate");
   if (reports_obstacles) plan->errors = plan->obstacles;
   const std::size_t count = plan->errors.size();

@@ -10,8 +10,8 @@
 
 namespace swarm::ctl {
 
-// Reports the plan's errors and the managers' refusals, and sets `plan->data` and
-// `plan->unchecked`.
+// Reports the plan's errors and the managers' refusals, and sets `plan->data` (the effects on
+// volumes) and `plan->unchecked` (the checks that could not be made).
 Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan,
                  const PlannedBuilds& builds = {});
 

@@ -341,8 +341,9 @@ Status RemoveLocalVolume(Invocation& run, const std::string& name) {
                             name, run.flags.Given("node") ? " --node " : "",
                             run.flags.String("node"), "`"));
   }
-  // With defaults before version 3, require --node. In scripts for earlier releases, a bare name
-  // means a cluster volume, so it must not delete local data.
+  // Require --node unless the cluster has defaults 3 (`swarmctl cluster update --defaults`). In
+  // scripts for earlier releases, a bare name means a cluster volume, so it must not delete local
+  // data.
   if (!run.flags.Given("node") && !ClusterKeepsData(run.client)) {
     SWARM_ASSIGN_OR_RETURN(const auto copies, CopiesNamed(run, name));
     return Bad(absl::StrCat(

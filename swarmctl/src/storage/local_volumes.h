@@ -30,7 +30,8 @@ Status ExplainedVolumeError(const Status& error);
 Result<ListLocalVolumesResponse> ListLocalVolumes(Client& client,
                                                   const ListLocalVolumesRequest& request);
 
-// defaults::KeepsData for the cluster's defaults; false if they cannot be read.
+// Returns whether tasks wait for their local volumes, as they do with defaults 3 (`swarmctl cluster
+// update --defaults`). Returns false if the cluster object cannot be read.
 bool ClusterKeepsData(Client& client);
 
 // These functions return the `node_id` for a request from a flag, or "" if it was not given. The

@@ -1,5 +1,6 @@
-// Prints the leader's notices about the local volumes of services to standard error. These
-// functions never fail a command, and they take a few seconds at most.
+// Prints the leader's notices about the local volumes of services, such as "a task waits for its
+// data", to standard error. These functions never fail a command, and they take a few seconds at
+// most.
 #pragma once
 
 #include <set>
@@ -13,8 +14,8 @@ namespace swarm::ctl {
 
 // Prints the notices for services that were just written, and warns if the leader does not keep
 // tasks with their data. Set `refresh` if the command has waited for the tasks, because their nodes
-// may then have new volumes. Skips the notices in `planned`, which were printed already, and the
-// notices of kind HOME for the services in `unchanged`.
+// may then have new volumes. Skips the notices in `planned`, which were printed already. For the
+// services in `unchanged`, it also skips the notices that only say where a volume is (kind HOME).
 void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh,
                         const std::vector<swarmd::v1::VolumeNotice>* planned = nullptr,
                         const std::set<std::string>& unchanged = {});

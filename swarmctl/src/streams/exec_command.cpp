@@ -43,7 +43,8 @@ Result<StreamRequest::Exec> ExecOf(Invocation& run) {
   exec.set_user(run.flags.String("user"));
   exec.set_working_dir(run.flags.String("workdir"));
   exec.set_standard_input(run.flags.Bool("interactive"));
-  // A terminal has no end of input, so the command would wait for ever.
+  // Refuse piped input with a TTY: a TTY cannot pass on the end of the input, so the command would
+  // wait forever.
   if (run.flags.Bool("tty") && exec.standard_input() && isatty(STDIN_FILENO) == 0) {
     return Status(Code::kInvalidArgument,
                   "standard input is not a terminal\n"

@@ -30,7 +30,8 @@ class Packer {
     }
     Status status = name.empty() ? AddContents(source, "") : Add(source, name);
     if (status.ok() && archive_write_close(tar_.get()) != ARCHIVE_OK) status = Failed(source);
-    // Freeing the archive writes its trailer, which would make a broken copy look complete.
+    // Discard all further output. Freeing the archive writes its trailer, which would make a broken
+    // copy look complete.
     discarding_ = true;
     return stopped_ ? Status::Ok() : status;
   }

@@ -35,8 +35,8 @@ ServiceReport ReportOfRow(const ServiceTaskCounts& row) {
   return out;
 }
 
-// Corrects a report that was made from a sample. The sample shows a slot that is in trouble, but
-// only the leader's counts show the service's progress.
+// Corrects a report that was made from a sample of the service's tasks. The sample shows a slot
+// that is in trouble, but only the leader's counts show the service's progress.
 void CorrectSampled(const pb::ServiceSpec& spec, const ServiceTaskCounts& row, ServiceReport* out) {
   task_counts::Counts& counts = out->counts;
   counts.running = row.running();
@@ -52,7 +52,7 @@ void CorrectSampled(const pb::ServiceSpec& spec, const ServiceTaskCounts& row, S
 }
 
 // Judges the services on the client, for a leader without verdicts. `request` is null if the leader
-// has no summaries either.
+// also lacks GetTaskSummary.
 Result<ServiceReports> JudgeHere(Invocation& run, const std::vector<const pb::Service*>& services,
                                  GetTaskSummaryRequest* request) {
   constexpr std::uint32_t kTasksInSample = 5000;

@@ -1,5 +1,6 @@
-// The verdicts on the health of services. Normally the leader computes them. For a Docker Engine or
-// an earlier release, the same code runs in swarmctl.
+// The verdicts on the health of services: each service's state, and the reason for it. Normally the
+// leader computes them. If the leader is a Docker Engine or an earlier release, the same code runs
+// in swarmctl.
 #pragma once
 
 #include <map>

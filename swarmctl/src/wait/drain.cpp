@@ -42,7 +42,8 @@ Result<std::vector<std::string>> WhyTasksStay(Client& client,
     const auto old = slots.find({next.service_id(), next.slot()});
     const pb::TaskStatus& status = next.status();
     if (old == slots.end() || old->second->id() == next.id() || status.err().empty()) continue;
-    // Skip a replacement with kNeedsEndLabel, because its old task is about to be stopped.
+    // Skip a replacement that needs its old task's ports, reservations or volumes (kNeedsEndLabel),
+    // because that old task is about to be stopped.
     if (next.desired_state() > pb::RUNNING ||
         next.annotations().labels().contains(slots::kNeedsEndLabel)) {
       continue;
@@ -104,8 +105,8 @@ Result<bool> FindWaitingServices(Client& client, const std::string& node_id,
 
 }  // namespace
 
-// Waits for the leader's decision, because only the leader knows whether a service can run away
-// from its project's machine.
+// Waits for the leader's decision, because only the leader knows whether a service can run on
+// another node than the rest of its Compose project.
 void WarnOfWaitingProjects(Invocation& run, const pb::Node& node) {
   constexpr int kMaxPolls = 20;
   pb::ListTasksRequest::Filters on_node;

@@ -55,7 +55,8 @@ class RolloutDisplay {
     constexpr int kMostLines = 10;
     std::vector<std::string> lines;
     for (const RolloutProgress::Waiting& waiting : progress.waiting()) {
-      // The terminal's block has only one line per service, so print advice as a separate log line.
+      // The live display on a terminal has only one line per service, so print advice as a separate
+      // log line.
       if (columns_ != 0 || ShouldPrintLine(waiting))
         Log(waiting.service(), columns_ == 0 ? waiting.log_line() : waiting.advice());
       if (lines.size() == kMostLines) continue;
@@ -213,7 +214,7 @@ Status DriveRollout(Invocation& run, const std::string& stack,
     display.Show(progress);
     if (steps.done() && steps.result().ok()) return Status::Ok();
     if (steps.done()) {
-      // The events of a rollout carry no cause, so take the cause from the result.
+      // The events of a rollout carry no Status::cause, so take it from the result.
       const Status last = display.TakeLastFailure();
       return {last.code(), last.message(), steps.result().cause()};
     }

@@ -1,4 +1,5 @@
-// Shows the progress of a rollout, whether the leader runs it or swarmctl does.
+// Shows the progress of a rollout (the execution of a deployment's plan), whether the leader runs
+// it or swarmctl does.
 #pragma once
 
 #include <string>

@@ -115,7 +115,7 @@ TEST_F(TarFilesTest, AFileHasNoNameUntilItIsComplete) {
   std::size_t given = 0;
   const auto read = [&]() -> Result<std::string_view> {
     if (given < 5000) {
-      EXPECT_TRUE(fs::is_empty(into)) << "a signal would leave it behind";
+      EXPECT_TRUE(fs::is_empty(into)) << "a killed swarmctl would leave a partial file behind";
     }
     const std::string_view block = std::string_view(tar).substr(given, 512);
     given += block.size();

@@ -1,4 +1,5 @@
-// StackImages with a registry on loopback, and with scripts in place of builders and helpers.
+// StackImages with a registry on loopback, and with scripts in place of builders and credential
+// helpers.
 #include "builder/stack_images.h"
 
 #include <gmock/gmock.h>
@@ -371,7 +372,8 @@ TEST_F(StackImagesTest, ABuildIsForThePlatformsOfItsNodes) {
   EXPECT_EQ(StoredTask().placement().platforms(0).architecture(), "s390x");
   file_.services[0].second.spec.mutable_task()->clear_placement();
   install("false");
-  EXPECT_THAT(Deploy(), HasSubstr("Error: ")) << "the service would lose its nodes";
+  EXPECT_THAT(Deploy(), HasSubstr("Error: "))
+      << "the build failed for a platform on which the service runs";
 }
 
 TEST_F(StackImagesTest, BuildahsCacheSeesMountedFiles) {

@@ -46,6 +46,7 @@ class ConvertTest : public testing::Test {
   }
   std::string ErrorOf(const std::string& text) { return Read(text).status().message(); }
 
+  // Whether keys have Compose's meaning, as in a cluster with defaults 3, or Docker Swarm's.
   bool follows_compose_ = false;
   std::map<std::string, std::string> files_;
   std::vector<std::string> warnings_;  // of the last conversion

@@ -1,4 +1,6 @@
-// Keys that mean something else to Compose than to Docker Swarm.
+// Keys that mean something else to Compose than to Docker Swarm. They get Compose's meaning in a
+// cluster with defaults 3 (`swarmctl cluster update --defaults`), for which the tests set
+// `follows_compose_`.
 #include "convert_test.h"
 #include "jobs/completion.h"
 
@@ -50,7 +52,8 @@ TEST_F(ConvertTest, AServiceWithoutDeployMayComplete) {
   const pb::ServiceSpec earlier = Spec("");
   EXPECT_FALSE(jobs::MayComplete(earlier.annotations()));
   follows_compose_ = true;
-  EXPECT_EQ(Spec("").task().DebugString(), earlier.task().DebugString()) << "no task is replaced";
+  EXPECT_EQ(Spec("").task().DebugString(), earlier.task().DebugString())
+      << "the task spec is unchanged, so no task is replaced";
   for (const char* keys : {"", "restart: 'no'", "restart: on-failure"}) {
     EXPECT_TRUE(jobs::MayComplete(Spec(keys).annotations())) << keys;
   }

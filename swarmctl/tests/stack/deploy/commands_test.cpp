@@ -414,6 +414,7 @@ TEST_F(StackCommandTest, ARunIsNeitherPrunedNorCounted) {
   EXPECT_EQ(Run({"stack", "ls", "--format", "{{.Name}}={{.Services}}"}).out, "s=1\n");
 }
 
+// Tests the label swarm.project-node, which keeps the services of a Compose project on one node.
 class ProjectLabelTest : public StackCommandTest {
  protected:
   ProjectLabelTest() {

@@ -1,4 +1,5 @@
-// The mounts of projects in real folders, against given facts of a cluster.
+// Tests how a deployment adapts bind mounts. The projects are in real folders, and the cluster is
+// only a MountFacts value.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -77,6 +78,8 @@ class ProjectMountsTest : public testing::Test {
     }
     return report;
   }
+  // "Earlier defaults" are those before defaults 3 (`swarmctl cluster update --defaults`). They
+  // leave bind mounts as the file has them.
   void DeployWithEarlierDefaults(const std::string& services) {
     facts_.keeps_data = false;
     Deploy("node", services);

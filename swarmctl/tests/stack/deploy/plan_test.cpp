@@ -92,6 +92,7 @@ class PlanTest : public testing::Test {
     return node;
   }
 
+  // Whether keys have Compose's meaning, as in a cluster with defaults 3, or Docker Swarm's.
   bool follows_compose_ = false;
   ClusterState state_;
 };
