@@ -70,7 +70,7 @@ TEST_F(DefaultsSwitchTest, RefusesInvalidVersionsAndUnsuitableManagers) {
   EXPECT_EQ(updates(), 0);
 }
 
-TEST_F(DefaultsSwitchTest, AScriptCanRepeatTheSwitch) {
+TEST_F(DefaultsSwitchTest, SettingTheCurrentDefaultsAgainSucceeds) {
   SetClusterDefaults(3);
   EXPECT_EQ(Switch().exit_code, 0);
 }

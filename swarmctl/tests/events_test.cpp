@@ -212,7 +212,7 @@ TEST_F(TopTest, FollowsWhatTheManagerReports) {
   EXPECT_EQ(manager_->calls["ListTasks"], 1) << "later changes come from the Watch stream";
 }
 
-TEST_F(TopTest, TakesKeysWhileTheLeaderGivesNoUsage) {
+TEST_F(TopTest, HandlesKeysWhileAUsageCallHangs) {
   manager_->answers["GetUsage"] = [this](const Payload&) {
     manager_->silent = "GetUsage";
     return Payload::Of(

@@ -290,7 +290,7 @@ TEST_F(LocalVolumesTest, ServicesShowTheLeadersNotices) {
   EXPECT_EQ(Run({"service", "scale", "db=2"}).err, "");
 }
 
-TEST_F(LocalVolumesTest, WithAnOlderLeaderTheReleasedCommandsWork) {
+TEST_F(LocalVolumesTest, BasicCommandsWorkIfTheLeaderLacksLocalVolumes) {
   Transfer("ListLocalVolumes", {}, {Code::kUnimplemented, "unknown service"});
   const Outcome listed = Run({"volume", "ls"});
   EXPECT_EQ(listed.exit_code, 0);

@@ -92,7 +92,7 @@ TEST_F(ObserverTest, ListsOnceAndThenUsesWatch) {
 }
 
 // A follower's events may be older than the leader's answer to the list call.
-TEST_F(ObserverTest, OldReportsChangeNothing) {
+TEST_F(ObserverTest, OutdatedWatchEventsAreIgnored) {
   SetAnswer("ListTasks",
             Make<pb::ListTasksResponse>(R"(tasks { id: "a" meta { version { index: 9 } } })"));
   Tell("UPDATE", ATask("a", 8));

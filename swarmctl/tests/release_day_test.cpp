@@ -128,7 +128,7 @@ TEST_F(ReleaseDayTest, ADrainWaitsForTheTasksOfServicesWhileTheNodeIsUp) {
   EXPECT_THAT(outcome.err, testing::EndsWith("w1: 1 to be stopped\nw1: drained\n"));
 }
 
-TEST_F(ReleaseDayTest, TopKeepsTheLeaderUntilItIsDemoted) {
+TEST_F(ReleaseDayTest, TopShowsANodeAsLeaderUntilItIsDemoted) {
   Board board;
   const auto after = [&board](const std::string& fields) {
     Feed::News news;

@@ -21,7 +21,7 @@ struct KeptRecords final : audit::Recorder {
   std::vector<std::string> lines;
 };
 
-TEST(FailedLoginsTest, AFloodMakesElevenRecordsAMinute) {
+TEST(FailedLoginsTest, AFloodMakesTenRecordsAndOneSummaryPerMinute) {
   Simulation simulation(1);
   const auto loop = simulation.AddMachine("manager").runtime().NewLoop("test", LoopKind::kShared);
   KeptRecords kept;

@@ -151,7 +151,7 @@ class StackImagesTest : public testing::Test {
   pb::ListServicesResponse stored_;
 };
 
-TEST_F(StackImagesTest, ATagFollowsItsRegistryOnlyWithAlways) {
+TEST_F(StackImagesTest, ResolveImageChangedAndNeverKeepTheStoredDigest) {
   const std::string first = Publish("app:latest");
   Add("web", Remote("app"));
   EXPECT_EQ(Deploy({"--resolve-image", "changed"}), "");
@@ -201,7 +201,7 @@ TEST_F(StackImagesTest, AnUnresponsiveRegistryGivesWarnings) {
   EXPECT_EQ(StoredImage(), Remote("app:1"));
 }
 
-TEST_F(StackImagesTest, AHelperIsAskedOnceAndItsLoginIsKept) {
+TEST_F(StackImagesTest, ACredentialHelperIsAskedOnceAndItsLoginIsKept) {
   registry_timeout_ = Duration::zero();
   config_ = R"({"credsStore": "all", "credHelpers": {"r.test": "own"}})";
   Install("docker-credential-own", R"(read -r at; echo "{\"Username\":\"u\",\"Secret\":\"$at\"}")");
@@ -332,7 +332,7 @@ TEST_F(StackImagesTest, ABuildThatTheClusterHasIsSharedAndNotLoadedAgain) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(StoredImage(i), image);
 }
 
-TEST_F(StackImagesTest, AServiceThatIsAContextIsBuiltFirst) {
+TEST_F(StackImagesTest, AServiceInAdditionalContextsIsBuiltFirst) {
   InstallBuilder();
   AddLoaded(BuildName("s-base:latest", kBuiltId), kOtherDigest);
   AddBuilt("web", "").additional_contexts = {{"base", "service:base"}};

@@ -11,7 +11,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-TEST_F(ConvertTest, ContainerNamesAndLinksAreAliasesFromVersion3On) {
+TEST_F(ConvertTest, ContainerNamesAndLinksAreAliasesWithDefaults3) {
   const std::string file =
       Web("links: [db, 'db:sql']",
           "  db: {image: x, container_name: shop-db, networks: [default, z]}\nnetworks: {z: {}}");

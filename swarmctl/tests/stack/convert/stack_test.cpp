@@ -72,7 +72,7 @@ TEST_F(ConvertTest, ImagesAreSpelledAsByDockersClient) {
   EXPECT_EQ(rollout::FamiliarImage("No Name"), "No Name");
 }
 
-TEST_F(ConvertTest, TheSpellingOfEarlierReleasesIsKept) {
+TEST_F(ConvertTest, AnEquivalentStoredSpecIsNotRewritten) {
   const std::string keys =
       "environment: {A: 1, A1: 2, UNSET}, ulimits: {nproc: 1, core: 2}, volumes: ['v:/v'], "
       "devices: ['/dev/a:/dev/a']";
@@ -94,7 +94,7 @@ TEST_F(ConvertTest, TheSpellingOfEarlierReleasesIsKept) {
   EXPECT_EQ(scaled.task().DebugString(), stored.task().DebugString());
 }
 
-TEST_F(ConvertTest, AligningKeepsMeaningfulDifferences) {
+TEST_F(ConvertTest, AlignWithStoredKeepsMeaningfulDifferences) {
   const pb::ServiceSpec stored = Spec("command: [a, b]");
   for (const char* keys :
        {"command: [b, a]", "command: [a, b], restart: 'no'", "command: [a, b], init: false",

@@ -261,7 +261,7 @@ TEST_F(StackCommandTest, AnAtomicDeploymentPrunesOnlyAfterItHasConverged) {
   EXPECT_EQ(manager_->calls["RemoveService"], 1);
 }
 
-TEST_F(StackCommandTest, ARollbackOutlastsTheLeaderAndSparesDataAndMigrations) {
+TEST_F(StackCommandTest, ARollbackRetriesAfterALostLeaderAndKeepsDataAndMigrations) {
   Deploy("services: {a: {image: i}, b: {image: i}, seed: {image: i}}");
   auto kept = Make<swarmd::v1::ListReleasesResponse>(
       "releases { stack: 's' number: 1 state: CONVERGED } releases { number: 2 state: FAILED }");
@@ -354,7 +354,7 @@ TEST_F(StackCommandTest, AVersionConflictIsRetried) {
   EXPECT_EQ(Deploy("services: {a: {image: k}}").exit_code, kFailure);
 }
 
-TEST_F(StackCommandTest, AnEarlierRollbackOrPauseDoesNotFailAServiceThatIsAsWanted) {
+TEST_F(StackCommandTest, AnEarlierRollbackOrPauseDoesNotFailAConvergedService) {
   const std::string file = "services: {a: {image: i}}";
   Deploy(file);
   for (const auto state : {pb::UpdateStatus::ROLLBACK_COMPLETED, pb::UpdateStatus::PAUSED}) {
@@ -403,7 +403,7 @@ TEST_F(StackCommandTest, StacksAreListedInEveryFormat) {
       base::ParseJson(R"([{"name": "s", "services": 2, "state": "running", "problem": ""}])"));
 }
 
-TEST_F(StackCommandTest, ARunIsNeitherPrunedNorCounted) {
+TEST_F(StackCommandTest, AOneOffJobIsNeitherPrunedNorCounted) {
   const std::string file = "services: {a: {image: i}}";
   Deploy(file);
   services_["s_a-run-1"] = Make<pb::Service>(R"(id: "s_a-run-1" spec { replicated_job {}
@@ -446,7 +446,7 @@ TEST_F(ProjectLabelTest, OnlyPlacementKeysExemptAServiceFromTheProjectNode) {
   EXPECT_THAT(With("swarm.machine"), ElementsAre("s_d"));
 }
 
-TEST_F(ProjectLabelTest, AnOlderStackChangesOnlyWithTheFlag) {
+TEST_F(ProjectLabelTest, AnOlderStackGetsTheLabelOnlyWithTheTogetherFlag) {
   const std::string file =
       R"(services: {a: {image: i}, b: {image: i, ports: ["127.0.0.1:80:80"]}})";
   LeaderKnows("");
@@ -463,7 +463,7 @@ TEST_F(ProjectLabelTest, AnOlderStackChangesOnlyWithTheFlag) {
   EXPECT_THAT(written_, IsEmpty());
 }
 
-TEST_F(StackCommandTest, RemovalNamesTheFoldersOfEarlierDefaults) {
+TEST_F(StackCommandTest, RemovalListsBindSourcesThatTheLeaderHasNoRecordOf) {
   Answer("ListClusters", pb::ListClustersResponse());
   Answer("RemoveService", pb::RemoveServiceResponse());
   Answer("RemoveNetwork", pb::RemoveNetworkResponse());

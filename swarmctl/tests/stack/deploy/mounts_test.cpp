@@ -135,7 +135,7 @@ TEST_F(ProjectMountsTest, AFolderIsCopiedWithoutTheFilesThatOtherMountsHide) {
   ExpectRefused("./c:/c:ro", "is missing here");
 }
 
-TEST_F(ProjectMountsTest, ObstaclesAreRefusedWithTheLine) {
+TEST_F(ProjectMountsTest, UnusableSourcesAreRefusedWithTheirLine) {
   Write("laptop/large", std::string(kMaxShippedFileBytes + 1, 'x'));
   ExpectRefused("./large:/l:ro", "more than 500000 bytes");
   for (int i = 0; i < 200; ++i) Write("laptop/many/" + std::to_string(i));
@@ -222,7 +222,7 @@ TEST_F(ProjectMountsTest, AServiceIsNotTiedToANodeThatItAvoids) {
   EXPECT_EQ(Mount().type(), pb::Mount::VOLUME);
 }
 
-TEST_F(ProjectMountsTest, ALabelAloneBindsNoFolder) {
+TEST_F(ProjectMountsTest, AMountLabelWithoutAMatchingMountIsIgnored) {
   Deploy("laptop", Service("a", "", "deploy: {labels: {'swarm.mount:./data': 'n1:/srv'}}"));
   Deploy("laptop", data_);
   EXPECT_EQ(Mount().type(), pb::Mount::VOLUME);
@@ -264,7 +264,7 @@ TEST_F(ProjectMountsTest, TheDataOfARemovedStackIsFound) {
   EXPECT_THAT(Deploy("node", file).errors, IsEmpty());
 }
 
-TEST_F(ProjectMountsTest, OnlyTheShortFormMakesAnAbsoluteFolder) {
+TEST_F(ProjectMountsTest, OnlyTheShortMountSyntaxCreatesAMissingAbsoluteSource) {
   DeployWithEarlierDefaults(Service("a", "/old:/o"));
   Deploy("laptop",
          Service("a",

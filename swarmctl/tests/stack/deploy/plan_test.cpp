@@ -371,7 +371,7 @@ TEST_F(PlanTest, AFailedJobRunsAgainUnlessItHasASchedule) {
             "service s_b unchanged\nservice s_c unchanged\n");
 }
 
-TEST_F(PlanTest, ItSaysWhichAddressesEndOrPause) {
+TEST_F(PlanTest, ReportsPortsThatCloseOrAreBrieflyUnavailable) {
   Store(Web("ports: ['81:80', '82:80']"));
   const Plan plan = PlanFor(Web("ports: ['81:80']"));
   EXPECT_THAT(plan.warnings, testing::Contains(HasSubstr("no longer answer at port 82")));
