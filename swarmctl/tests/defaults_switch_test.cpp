@@ -11,6 +11,8 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
+// Tests `swarmctl cluster update --defaults`, which switches a cluster to a newer, numbered set of
+// default behaviours.
 class DefaultsSwitchTest : public CommandTest {
  protected:
   DefaultsSwitchTest() {
@@ -68,7 +70,7 @@ TEST_F(DefaultsSwitchTest, RefusesInvalidVersionsAndUnsuitableManagers) {
   EXPECT_EQ(updates(), 0);
 }
 
-TEST_F(DefaultsSwitchTest, AScriptCanRepeatTheSwitch) {
+TEST_F(DefaultsSwitchTest, SettingTheCurrentDefaultsAgainSucceeds) {
   SetClusterDefaults(3);
   EXPECT_EQ(Switch().exit_code, 0);
 }

@@ -92,6 +92,7 @@ class PlanTest : public testing::Test {
     return node;
   }
 
+  // Whether keys have Compose's meaning, as in a cluster with defaults 3, or Docker Swarm's.
   bool follows_compose_ = false;
   ClusterState state_;
 };
@@ -370,7 +371,7 @@ TEST_F(PlanTest, AFailedJobRunsAgainUnlessItHasASchedule) {
             "service s_b unchanged\nservice s_c unchanged\n");
 }
 
-TEST_F(PlanTest, ItSaysWhichAddressesEndOrPause) {
+TEST_F(PlanTest, ReportsPortsThatCloseOrAreBrieflyUnavailable) {
   Store(Web("ports: ['81:80', '82:80']"));
   const Plan plan = PlanFor(Web("ports: ['81:80']"));
   EXPECT_THAT(plan.warnings, testing::Contains(HasSubstr("no longer answer at port 82")));
