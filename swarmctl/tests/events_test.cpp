@@ -88,10 +88,6 @@ TEST_F(EventsTest, SinceReplaysPastEvents) {
 }
 
 TEST_F(EventsTest, PollsAManagerWithoutWatch) {
-  for (const char* method : {"Nodes", "Tasks", "Networks", "Secrets", "Configs"}) {
-    const std::string name = std::string("List") + method;
-    manager_->answers[name] = [](const Payload&) { return Payload::Of(pb::ListNodesResponse()); };
-  }
   Answer("ListNodes", pb::ListNodesResponse());
   Answer("ListTasks", pb::ListTasksResponse());
   Answer("ListNetworks", pb::ListNetworksResponse());

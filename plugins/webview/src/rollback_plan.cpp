@@ -33,13 +33,12 @@ Result<rollout::ServicePlan> PlanFromStore(const api::Release& target, const api
   }
   (void)view.FindMessages(Table::kNetwork, By::All(), [&](const MessagePtr& message) {
     const auto& network = static_cast<const pb::Network&>(*message);
-    facts.networks[network.id()] = rollout::NameOf(network);
+    facts.names[network.id()] = rollout::NameOf(network);
     return true;
   });
   (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
-    // Despite its name, this map also gives the names of nodes.
-    facts.networks[node.id()] = node.description().hostname();
+    facts.names[node.id()] = node.description().hostname();
     return true;
   });
   SWARM_ASSIGN_OR_RETURN(rollout::ServicePlan plan, rollout::PlanRollback(target, facts));

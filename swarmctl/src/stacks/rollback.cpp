@@ -90,10 +90,9 @@ class StackRollback {
     SWARM_ASSIGN_OR_RETURN(const Releases releases, ListReleases(run_.client, target_.stack()));
     if (!releases.empty()) facts.newest = &*releases.rbegin();
     for (const pb::Network& network : state.networks.networks())
-      facts.networks[network.id()] = NameOf(network);
-    // Despite its name, `facts.networks` also gives the names of nodes.
+      facts.names[network.id()] = NameOf(network);
     for (const pb::Node& node : state.facts.nodes)
-      facts.networks[node.id()] = node.description().hostname();
+      facts.names[node.id()] = node.description().hostname();
     SWARM_ASSIGN_OR_RETURN(facts.spared, ServicesWithUnnamedVolumes(state));
     facts.set_login = [this](pb::ServiceSpec* spec) { return logins_.Apply(spec); };
     SWARM_ASSIGN_OR_RETURN(rollout::ServicePlan services, rollout::PlanRollback(target_, facts));

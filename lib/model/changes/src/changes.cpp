@@ -98,8 +98,7 @@ std::optional<Change> Describe(const pb::WatchMessage::Event& event) {
     out.id = task.id();
     out.attributes["name"] = NameOf(task);
     // A task that is created or removed has no earlier state.
-    const bool updated = changed && event.action() == pb::WATCH_ACTION_UPDATE;
-    AddIfChanged("state", updated ? WordFor(old.status().state()) : "",
+    AddIfChanged("state", changed ? WordFor(old.status().state()) : "",
                  WordFor(task.status().state()), &out.attributes);
     AddTaskAttributes(task, &out.attributes);
   } else if (now.has_network()) {

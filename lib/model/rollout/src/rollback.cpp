@@ -208,7 +208,7 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
         step.spec.has_replicated() && step.spec.replicated().replicas() == 0)
       plan.warnings.push_back(
           absl::StrCat("service ", name, " stops, because it has 0 replicas in ", title));
-    ChooseAction(target.stack(), facts.networks, &step, &plan);
+    ChooseAction(target.stack(), facts.names, &step, &plan);
     AddHiddenChanges(*service, facts.newest, &step);
   }
   for (const auto& [name, service] : stored) {

@@ -39,8 +39,8 @@ struct RollbackFacts {
   const Services& services;
   std::set<std::string> completed = {};  // the IDs of services whose tasks have exited with 0
   TagDigests tags = {};
-  const Release* newest = nullptr;  // records which digests the services have now
-  NetworkNames networks = {};
+  const Release* newest = nullptr;                 // records which digests the services have now
+  NetworkNames names = {};                         // of networks and nodes, by ID
   std::map<std::string, std::string> spared = {};  // as in ServicePlan
   std::function<Status(pb::ServiceSpec*)> set_login = nullptr;
 };
