@@ -46,8 +46,8 @@ bool IsSnap(int fd) {
 
 bool EngineAnswers(std::string_view engine, bool* is_snap) {
   constexpr std::string_view kScheme = "unix://";
-  // A remote engine is assumed to be wanted. It cannot be probed here, because only the executor
-  // has its keys.
+  // Assume that a remote engine answers. It cannot be asked here, because only the executor has the
+  // TLS keys for it.
   if (!engine.starts_with(kScheme)) return true;
   engine.remove_prefix(kScheme.size());
   // On a machine without an engine, this path may be a link to the node's own Docker API.

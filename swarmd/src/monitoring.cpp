@@ -215,7 +215,8 @@ Page Monitoring::Levels(const Request& request) {
   return JsonPage(base::WriteJson(all, 2) + "\n");
 }
 
-// Many loops may share a name, and their figures are summed.
+// Many loops may share a name. For each name, this reports the number of loops, the sum of their
+// waiting callbacks, and the longest busy time among the shared loops.
 void Monitoring::AddLoopMetrics(metrics::Families& families) const {
   struct Sum {
     double loops = 0;

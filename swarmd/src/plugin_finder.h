@@ -13,8 +13,8 @@
 
 namespace swarm::daemon {
 
-// Returns the folder where `swarmctl plugin install` puts the builds that fit this program. It
-// counts as a user's folder.
+// Returns the folder where `swarmctl plugin install` puts the plugins that were built for this
+// program's ABI and toolchain. It counts as a user's folder.
 std::string OwnBuildsFolder();
 
 // In all functions, `configured` is the value of plugins.path.

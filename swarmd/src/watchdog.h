@@ -1,5 +1,6 @@
-// Detects a blocked shared loop. Only the core and the plugins that the node cannot run without
-// have shared loops. OptionalPlugin watches the other plugins.
+// Detects a blocked shared loop, which is a loop that shares its threads with other loops. Only the
+// core and the plugins that the node cannot run without have shared loops. OptionalPlugin watches
+// the other plugins.
 //
 // When a loop is blocked, the other loops get another thread, and the plugin is reported as a
 // problem. After a minute the process exits, so that it is restarted. systemd's watchdog covers a

@@ -22,7 +22,8 @@ void HideFeature(const std::string& name, nlmsghdr* message) {
   if (name == "bridge" && family == kBridgeFamily) family = 'x';
   const bool object = name == "timeout";
   if (message->nlmsg_type != (object ? kNewObject : kNewRule)) return;
-  // The attribute with the object's type, or the one with the expression's name.
+  // The bytes to search for: the netlink attribute with the object's type, or the attribute with
+  // the expression's name.
   const std::string known = object ? std::string{3, 0, 0, 0, 0, 7} : std::string{1, 0} + name;
   if (void* at = memmem(message, message->nlmsg_len, known.data(), known.size()))
     static_cast<char*>(at)[known.size() - 1] = 'x';

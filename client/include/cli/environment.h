@@ -41,7 +41,8 @@ struct Environment {
   bool runs_programs = false;
   // How long a registry may take to answer. Zero: no registry is asked.
   Duration registry_timeout{};
-  // The folder with a grant's credentials, used if --credentials is not given.
+  // The folder with the credentials of a grant (limited access to the cluster), used if
+  // --credentials is not given.
   std::string default_credentials{};
   // Connects to a manager at "host:port", and verifies it. Null: only sockets can be reached.
   std::function<Result<std::shared_ptr<Channel>>(const std::string& address,
@@ -49,7 +50,8 @@ struct Environment {
       connect_remote{};
   // Reads the line with which the user answers a question. Null: there is no terminal to ask on.
   std::function<std::string()> read_answer{};
-  // The file with the user's contexts. Empty: there are none.
+  // The file with the user's contexts, which are named connections to clusters. If empty, there are
+  // no contexts.
   std::string contexts_file{};
   // The context that environment variables select. If empty, `contexts_file` selects the context.
   std::string default_context{};

@@ -9,7 +9,8 @@
 namespace swarm::ctl {
 namespace {
 
-// Other files register their commands before this file's globals would be initialized.
+// The registry is a local static, because other files may register their commands before this
+// file's globals are initialized.
 auto& CommandRegistry() {
   static std::vector<std::pair<Command (*)(), CommandPlace>> registry;
   return registry;

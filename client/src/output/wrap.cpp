@@ -21,7 +21,7 @@ std::size_t IndentOf(std::string_view line) {
 }
 
 // Returns the end of the word or command that begins at `start`. A command is either in backticks,
-// or set off from the text and then fills the rest of the line.
+// or it follows a colon or two spaces and fills the rest of the line.
 std::size_t EndOfUnit(std::string_view line, std::size_t start) {
   const std::string_view before = line.substr(0, start);
   const bool set_off = before.ends_with(": ") || before.ends_with("  ");

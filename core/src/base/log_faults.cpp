@@ -7,8 +7,8 @@
 namespace swarm {
 namespace {
 
-// How long a raised fault must last, or a line must keep repeating, before it is reported. Most
-// faults that a restart or a change of leader causes are over sooner.
+// How long a fault from Logger::Raise must last, or a line must keep repeating, before it is
+// reported. Most faults that a restart or a change of leader causes are over sooner.
 constexpr auto kMinRaisedTime = std::chrono::seconds(20);
 constexpr auto kMinRepeatTime = std::chrono::seconds(30);
 constexpr int kMinRepeatedLines = 3;

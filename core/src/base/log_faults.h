@@ -1,4 +1,5 @@
-// Finds the warnings and errors that persist: see swarm/log.h.
+// Finds faults, which are the warnings and errors that persist: log lines that keep repeating, and
+// lines of Logger::Raise whose handle is still held (see swarm/log.h).
 #pragma once
 
 #include <chrono>

@@ -38,7 +38,8 @@ class SWARM_EXPORT LogLevels : public std::enable_shared_from_this<LogLevels> {
   // MakeLogger calls this before any other function.
   std::shared_ptr<spdlog::logger> Begin(const std::shared_ptr<spdlog::logger>& plain,
                                         LogLevel level);
-  // Returns the backend of a module, or `backend` itself if no LogLevels has created it.
+  // Returns the backend of a module. If `backend` does not come from a LogLevels, it is returned
+  // unchanged.
   static std::shared_ptr<spdlog::logger> ForModule(const std::shared_ptr<spdlog::logger>& backend,
                                                    std::string_view module);
 

@@ -12,7 +12,8 @@
 namespace swarm::config {
 namespace {
 
-// The sections in which version 2 differs from version 1. Version 3 has the same plugins.
+// The built-in sections that differ if the node's YAML file has `version: 2` or `version: 3`. All
+// other sections come from BuiltInConfig.
 constexpr std::string_view kVersion2 = R"(plugins:
   executor: [{use: auto, default: true}, {use: process}]
   network: {use: overlay, optional: true}

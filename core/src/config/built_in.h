@@ -27,7 +27,8 @@ int ReadVersion(const Node& root, Errors& errors);
 Node BuiltInPlugins(int version);
 
 // Adds the sections of plugins that the file leaves out. Replaces `use: defaults` with the built-in
-// entries, except for plugins that the list already names. All added nodes have `if_known` set.
+// entries, except for plugins that the list already names. All added nodes have `if_known` set, so
+// a setting that the plugin does not know is no error.
 void AddBuiltIn(Node& root, int version, Errors& errors);
 
 // Replaces `use: auto` with the executor of the flag --executor, or else with the result of
@@ -40,8 +41,8 @@ std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
 void AddImagesForOci(Node& root);
 
 // If the setting `engine` of `dockerapi` is `auto` or missing, sets it to the engine of the
-// executor `docker`, provided that this engine has a unix socket. Configurations before version 2
-// do not get this default.
+// executor `docker`, provided that this engine has a unix socket. A file whose key `version` is
+// missing does not get this default.
 void ShareEngineWithDockerApi(Node& root);
 
 }  // namespace swarm::config

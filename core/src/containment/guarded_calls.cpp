@@ -10,8 +10,8 @@
 namespace swarm::containment {
 namespace {
 
-// A stream that is finished with an error when the lease ends, because a plugin that has failed may
-// never finish it.
+// A stream that is finished with an error when the node revokes the plugin's access (ends its
+// lease), because a plugin that has failed may never finish it.
 class GuardedServerStream final : public ServerStream {
  public:
   GuardedServerStream(const ServerStreamPtr& stream, std::shared_ptr<Lease> lease)

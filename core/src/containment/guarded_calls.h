@@ -1,5 +1,6 @@
-// Wraps the rpc interfaces for an optional plugin, so that its handlers, filters and callbacks run
-// on the plugin's own threads. While the plugin is blocked or has failed, calls to it are refused.
+// Wraps the rpc interfaces for an optional plugin (a user's plugin that the node can run without),
+// so that its handlers, filters and callbacks run on the plugin's own threads. While the plugin is
+// blocked or has failed, calls to it are refused.
 #pragma once
 
 #include <functional>
@@ -17,8 +18,8 @@ namespace swarm::containment {
 // Returns the refusal for a request that the plugin should check, but cannot because of `why`.
 Status RefuseUnchecked(const Status& why);
 
-// `on_filter` gets the methods that each new filter wants. "*" stands for restricted calls, which
-// every filter gets.
+// `on_filter` gets the methods that each new filter wants. "*" stands for restricted calls (the
+// calls of users with a grant), which every filter gets.
 std::unique_ptr<Router> GuardRouter(Router& router, std::shared_ptr<Lease> lease,
                                     std::function<void(std::vector<std::string>)> on_filter);
 

@@ -1,5 +1,6 @@
-// The context of one instance of an optional plugin. It stays usable after its lease has ended,
-// because an instance that is blocked may wake up at any later time.
+// The context of one instance of an optional plugin (a user's plugin that the node can run
+// without). The context stays usable after the node has revoked the instance's access (its lease,
+// see lease.h), because an instance that is blocked may wake up at any later time.
 #pragma once
 
 #include <functional>

@@ -22,7 +22,7 @@ namespace {
 // CheckGuard's own report comes first. Only that report names the plugin.
 constexpr Duration kCheckTimeout = std::chrono::milliseconds(1700);
 
-// How long this thread has waited for the switches to plugins' threads and back.
+// The total time that this thread has spent on switching to plugins' threads and back.
 thread_local Duration time_in_switches{};
 
 // Runs `fn(role)` on the plugin's thread and returns its result. `fn` must own everything that it

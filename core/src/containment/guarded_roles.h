@@ -1,6 +1,6 @@
-// The proxies through which the node uses the roles of an optional plugin. A proxy (a "guard" or
-// "stand-in") outlives the plugin's instances, and answers in their place while the plugin has
-// failed or is left out.
+// The proxies through which the node uses the roles of an optional plugin (a user's plugin that the
+// node can run without). A proxy (a "guard" or "stand-in") outlives the plugin's instances, and
+// answers in their place while the plugin has failed or is disabled.
 #pragma once
 
 #include <memory>

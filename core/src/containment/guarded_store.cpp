@@ -180,8 +180,8 @@ class GuardedStore final : public Store {
  public:
   GuardedStore(Store& store, std::shared_ptr<Lease> lease, base::PluginChanges* changes)
       : store_(store), lease_(std::move(lease)), changes_(changes) {
-    // Keep the last view, so that an instance that wakes up after its lease does not see an empty
-    // cluster.
+    // Keep the last view, so that an instance that was blocked, and wakes up after its access was
+    // revoked, does not see an empty cluster.
     lease_->BeforeEnd([&store, last = last_view_] { *last = store.Read(); });
   }
 

@@ -1,5 +1,6 @@
-// Wraps the store for an optional plugin. The plugin's transactions run on its own thread, so a
-// transaction that throws or blocks is refused and writes nothing.
+// Wraps the store for an optional plugin (a user's plugin that the node can run without). The
+// plugin's transactions run on its own thread, so a transaction that throws or blocks is refused
+// and writes nothing.
 #pragma once
 
 #include <memory>

@@ -1,5 +1,6 @@
-// A lease tracks everything that one instance of an optional plugin has borrowed from the node. The
-// node can revoke it all at once, even if the instance is blocked and never stops.
+// A lease tracks everything that one instance of an optional plugin (a user's plugin that the node
+// can run without) has borrowed from the node. The node can revoke it all at once, even if the
+// instance is blocked and never stops.
 // Threading: [any].
 #pragma once
 

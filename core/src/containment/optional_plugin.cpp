@@ -22,7 +22,8 @@ constexpr int kRestartAfterBlockedSeconds = 60;
 // The plugin's failure is still reported for this long after its restart, so that a plugin which
 // fails often is noticed.
 constexpr int kRecoveredAfterSeconds = 60;
-// A thread cannot be killed, so each stuck run leaks a thread.
+// A run lasts from one start of the plugin to its failure or end. A thread cannot be killed, so
+// each stuck run leaks a thread.
 constexpr std::size_t kMostStuckRuns = 8;
 
 std::span<const UnitDescriptor> UnitsOf(const host::ConfiguredPlugin& plugin) {
@@ -43,7 +44,7 @@ bool IsPrivateRole(std::string_view role, const host::ConfiguredPlugin& owner,
   });
 }
 
-// The outcome of Start, which may come after the node has stopped waiting for it.
+// The outcome of the plugin's Start, which may come after the node has stopped waiting for it.
 struct StartOutcome {
   std::mutex mutex;
   std::optional<Status> status;
@@ -71,6 +72,7 @@ void LeakInstance(std::shared_ptr<IsolatedInstance> hosted) {
 
 }  // namespace
 
+// The stand-in that a scope holds for one unit. It outlives the instances of the plugin.
 class OptionalPlugin::Unit final : public Instance {
  public:
   Unit(std::shared_ptr<OptionalPlugin> owner, const UnitDescriptor& descriptor,

@@ -1,4 +1,5 @@
-// What a node remembers of an optional plugin, in two small files of its state folder.
+// What a node remembers of an optional plugin (a user's plugin that the node can run without), in
+// two small files of its state folder.
 // Threading: [any] [blocking].
 #pragma once
 

@@ -45,6 +45,7 @@ std::optional<Duration> CpuTimeIfRunnable(pid_t thread) {
 
 }  // namespace
 
+// Tracks whether one of the plugin's loops is inside a callback, and for how long.
 struct PluginRun::Activity {
   std::string name;
   bool may_block = false;
@@ -143,7 +144,7 @@ void PluginRun::Post(Lane lane, Function<void()> fn) {
 }
 
 // A busy machine must not make a plugin look blocked. So time counts only while the plugin's thread
-// sleeps or uses the CPU, and a pause of the whole process counts as one slice.
+// sleeps or uses the CPU, and a pause of the whole process counts as only one kWaitSlice.
 Duration PluginRun::Await(Lane lane, Duration limit, Waiter& waiter, bool had_failed) {
   const Activity& activity = *lane_activities_.at(static_cast<std::size_t>(lane));
   const auto has_ended = [&waiter] { return waiter.state != Waiter::State::kWaiting; };

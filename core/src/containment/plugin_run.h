@@ -1,4 +1,5 @@
-// The threads on which an optional plugin runs, from one start of the plugin to its failure or end.
+// The threads on which an optional plugin (a user's plugin that the node can run without) runs,
+// from one start of the plugin to its failure or end.
 //
 // No other thread runs the plugin's code, so a call that blocks holds up only the plugin.
 #pragma once

@@ -37,8 +37,8 @@ Status CheckNamesAreFree(const proto::FileDescriptorProto& file) {
   return BadProtocol("swarmd or another plugin has a file with this path; rename the file");
 }
 
-// Refuses the option `stack` on a field that the access check cannot read, because it would protect
-// nothing there.
+// The option `stack` marks the field that names a request's stack, for the check of the caller's
+// rights. That check reads only a single string, so refuse the option on any other field.
 Status CheckStackFields(const proto::Descriptor& message) {
   for (int i = 0; i < message.field_count(); ++i) {
     const proto::FieldDescriptor& field = *message.field(i);

@@ -93,7 +93,7 @@ Status Departure::KeepLog() {
 
 Status Departure::Leave(const std::string& join_address) {
   // Record the departure first, so that a half-deleted member cannot rejoin after a crash. Only the
-  // task records may be deleted earlier, because a member is intact without them.
+  // task records may be deleted earlier, because the node is still a valid member without them.
   Status status = Record(join_address);
   if (IsDiskFull(status) && RemoveTasks().ok()) status = Record(join_address);
   SWARM_RETURN_IF_ERROR(HintIfFull(status, "repeat the command"));

@@ -23,9 +23,9 @@ class SWARM_EXPORT Departure {
   bool HasCluster() const;
   // Returns the folder with the retained Raft logs, or "" if there are none.
   std::string KeptLogs() const;
-  // Moves a manager's log to the retained logs, and removes all other data of the cluster. If it is
-  // interrupted, even by a crash, the next call completes it. On a full disk, it uses the space
-  // that it frees.
+  // Moves a manager's log below "replaced" in the state folder, and removes all other data of the
+  // cluster. If it is interrupted, even by a crash, the next call completes it. On a full disk, it
+  // uses the space that it frees.
   Status Leave(const std::string& join_address);
   // Removes the record, for when the node enters a cluster.
   Status Forget();

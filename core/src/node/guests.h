@@ -24,7 +24,7 @@ class GuestHost final : public Guests {
             rpc::Loopback& loopback, const NodeInfo& host);
 
   // Sets the managers that newly started guests connect to. If null, this node is a manager and
-  // forwards their calls.
+  // forwards the guests' calls.
   void UseManagers(std::shared_ptr<ManagerSource> managers);
 
   Result<std::unique_ptr<Guest>> Start(const GuestOptions& options,

@@ -25,8 +25,8 @@ class LogMarker {
   bool HasTraces() const;
   // Writes the marker. Does nothing if consensus keeps no log in the state folder.
   Status Set();
-  // Moves the log to the retained logs, and removes the marker. Returns the log's new folder, or ""
-  // if there was no log.
+  // Moves the log below "replaced" in the state folder, and removes the marker. Returns the log's
+  // new folder, or "" if there was no log.
   Result<std::string> RetainLog();
 
  private:

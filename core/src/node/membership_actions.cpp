@@ -1,4 +1,5 @@
-// Carries out what membership_state.h decides.
+// Carries out the actions of the state machine in membership_state.h, with which a node enters,
+// unlocks and leaves a cluster. Node::Life (life.h) is the node's implementation.
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -17,7 +18,7 @@ namespace {
 
 // How long a request waits for the cluster's record of this node, or for a leader.
 constexpr Duration kSettleTimeout = std::chrono::seconds(5);
-// How long the other managers may take to remove this one from their group.
+// How long the other managers may take to remove this manager from their group.
 constexpr Duration kDemotionTimeout = std::chrono::seconds(15);
 
 }  // namespace
@@ -76,8 +77,8 @@ void Node::Life::Act(const MembershipAction& action) {
       return;
     case MembershipAction::kShutDown:
       // A manager that has just joined and never started removes itself from the cluster, but only
-      // if it departs or was refused (FailedPrecondition). Other failures may be temporary, and the
-      // next start with --join-addr keeps the node's identity.
+      // if it is leaving or was refused (FailedPrecondition). Other failures may be temporary, and
+      // the next start with --join-addr keeps the node's identity.
       if (just_joined_ && identity_.role == pb::MANAGER && instances_.empty() && !HasLog() &&
           (state_.departs || action.status.code() == Code::kFailedPrecondition))
         steps_.emplace_back([this](Function<void()> next) { Withdraw(std::move(next)); });
@@ -172,8 +173,9 @@ Status Node::Life::ListenWithoutCertificate() {
 
 void Node::Life::WaitForRequest(const Status& why) {
   const bool locked = state_.standing == Standing::kLocked;
-  // A locked node listens for the unlock key only in these cases. Otherwise it exits, because
-  // existing scripts rely on that.
+  // A locked node waits for the unlock key only if a plugin uses Membership, or if its YAML file
+  // has `version` 2 or higher or an unlock key file. Otherwise it exits, because existing scripts
+  // rely on that.
   if (locked &&
       (membership_.used() || config_.version >= 2 || !config_.node.unlock_key_file.empty())) {
     if (const Status listening = ListenWithoutCertificate(); !listening.ok())

@@ -43,7 +43,8 @@ void NodeAddresses::Use(const swarmd::v1::InitClusterRequest& request) {
   if (!request.advertise_address().empty()) texts_[kAdvertise] = request.advertise_address();
   if (!options.data_path_address().empty()) texts_[kDataPath] = options.data_path_address();
   // Remember that the data path address belongs to this machine, so that later starts wait until it
-  // is up. Before configuration version 3, a node does not wait, and uses its current address.
+  // is up. A node without `version: 3` in its YAML file does not wait, and uses its current
+  // address.
   const std::string data_path_host = base::HostOf(texts_[DataPathSlot()]);
   if (data_path_host != texts_[kLocal])
     texts_[kLocal] = config_.version >= 3 && !IsAbsent(data_path_host) ? data_path_host : "";

@@ -14,7 +14,8 @@
 
 namespace swarm::node {
 
-// Threading: [any]. The loopback must stay valid while the gateway is used.
+// Threading: [any]. `loopback`, which carries these calls, must stay valid while this object is
+// used.
 class OwnGateway final : public Gateway {
  public:
   OwnGateway(rpc::Loopback& loopback, const config::NodeConfig::Listen::Control& control,

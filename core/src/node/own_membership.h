@@ -38,7 +38,8 @@ class OwnMembership final : public Membership {
   void Submit(MembershipRequest request) {
     submit_(std::make_shared<MembershipRequest>(std::move(request)));
   }
-  // Every local call reads the standing, so this takes no lock.
+  // Returns whether the node is outside a cluster, locked, entering, a worker or a manager. Every
+  // local call reads this, so it takes no lock.
   Standing standing() const { return standing_; }
   void Set(Now now) {
     const std::lock_guard lock(mutex_);

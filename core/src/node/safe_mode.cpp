@@ -72,8 +72,8 @@ void Node::Life::CheckLeaderInSafeMode() {
   managers_->Local()->Call(
       "/docker.swarmkit.v1.Dispatcher/Heartbeat", std::move(options),
       Payload::Of(pb::HeartbeatRequest()), Then([this, check_later](const Result<Payload>& reply) {
-        // Only these two codes show that the leader runs a dispatcher: they are its answers to a
-        // heartbeat without a session.
+        // A dispatcher answers a heartbeat without a session with NotFound or InvalidArgument. Any
+        // other code does not show that the leader runs a dispatcher.
         const Code code = reply.status().code();
         if (code != Code::kNotFound && code != Code::kInvalidArgument) return check_later();
         follows_in_safe_mode_ = logger_.Raise(

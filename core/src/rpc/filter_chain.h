@@ -17,10 +17,12 @@ class FilterChain : public std::enable_shared_from_this<FilterChain> {
   std::shared_ptr<const FilterChain> With(std::shared_ptr<CallFilter> filter) const;
   std::shared_ptr<const FilterChain> Without(const CallFilter* filter) const;
 
-  // Whether a filter wants calls of this method that are not restricted.
+  // Whether a filter wants the unrestricted calls of this method. A call is restricted if its
+  // caller has a grant, which is a credential with limited rights.
   bool Wants(const Method& method) const;
   // Both return a handler that passes a call through the filters and then to `end`, which must
-  // outlive the call. A restricted call reaches `end` only through a deciding filter.
+  // outlive the call. A restricted call reaches `end` only through a deciding filter, which allows
+  // or refuses such calls (CallFilter::Decides).
   std::shared_ptr<UnaryHandler> ForUnary(const Method& method, bool restricted,
                                          CallTarget& end) const;
   std::shared_ptr<StreamHandler> ForStream(const Method& method, bool restricted,

@@ -1,5 +1,5 @@
 // Remembers which plugin has made a loop, so that a loop that blocks or crashes can be traced to
-// it.
+// that plugin.
 #pragma once
 
 #include "swarm/export.h"

@@ -1,4 +1,4 @@
-// A certificate for the control socket of a node that has none from a cluster.
+// A certificate for the control socket of a node that has no certificate from a cluster.
 #pragma once
 
 #include "swarm/network.h"

@@ -18,7 +18,7 @@ Cause CauseOfText(Code code, std::string_view message);
 // errors of this release, whose plugins may create these errors without a cause.
 Cause ImpliedCause(Code code, std::string_view message);
 
-// Known wordings in other programs' messages. Says tests a text for one of them.
+// Known wordings in other programs' messages. The function Says looks for one of them in a text.
 enum class Phrase : std::uint8_t {
   kGrpcNotSent,
   kGrpcConnectionLost,

@@ -1,7 +1,7 @@
 // Controls the order in which the kernel kills processes when memory runs out: tasks first, then
-// swarmd with its proxy and helpers. The kernel adds a process's share of the memory, in
-// thousandths, to its oom_score_adj, and kills the process with the highest sum. Children inherit
-// that adjustment.
+// swarmd with its HAProxy and its helper programs. The kernel adds a process's share of the memory,
+// in thousandths, to its oom_score_adj, and kills the process with the highest sum. Children
+// inherit that adjustment.
 // Threading: [any].
 #pragma once
 

@@ -1,4 +1,5 @@
-// How the core tells the audit log what an optional plugin has changed.
+// How the core tells the audit log what an optional plugin (a user's plugin that the node can run
+// without) has changed.
 #pragma once
 
 #include <string_view>

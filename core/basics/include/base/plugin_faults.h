@@ -24,8 +24,8 @@ class FallibleJudge {
 class AnswersOnThread {
  public:
   virtual ~AnswersOnThread() = default;
-  // Returns how long the calling thread has waited for thread switches. That time must not count
-  // against the plugin's time limit.
+  // Returns the total time that the calling thread has spent on switching to the plugin's thread
+  // and back. That time must not count against the plugin's time limit.
   virtual std::chrono::nanoseconds TimeInSwitches() const = 0;
 };
 

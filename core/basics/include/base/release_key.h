@@ -1,4 +1,4 @@
-// The metadata with which a node names its release when it asks for a certificate.
+// The metadata with which a node names its version of swarmd when it asks for a certificate.
 #pragma once
 
 #include <string_view>

@@ -15,8 +15,9 @@
 namespace swarm::base {
 
 inline constexpr std::size_t kReplacedLogsKept = 2;
-// A worker's key file is never encrypted. So when a locked manager gets a worker's certificate, it
-// keeps its former key file at this path in the state folder until RetainLog runs.
+// A worker's key file is never encrypted. So when a manager of an autolocked cluster gets a
+// worker's certificate, it keeps its former, encrypted key file at this path in the state folder
+// until RetainLog runs.
 inline constexpr char kLockedLogKey[] = "/certificates/locked-log.key";
 // This file marks each folder below "replaced" that belongs to a cluster that the node has left.
 // Such a folder must not be locked with the unlock key of the node's next cluster.

@@ -1,4 +1,4 @@
-// Operations on ASCII text. Bytes from 128 are never letters or white space, whatever the locale.
+// Operations on ASCII text. Non-ASCII bytes are never letters or white space, whatever the locale.
 #pragma once
 
 #include <cstddef>

@@ -86,7 +86,8 @@ TEST_F(BindTest, DoesNothingOnceTheLoopHasStoppedOrIsGone) {
   EXPECT_TRUE(heard_.empty());
 }
 
-// Another thread holds the callable, and the owner must not be destroyed on that thread.
+// The callable may be held by another thread. If it kept the owner alive, the owner could be
+// destroyed on that thread.
 TEST_F(BindTest, DoesNotHoldTheOwner) {
   auto bound = Bind(loop_, std::weak_ptr(owner_), [] {});
   bound();

@@ -147,7 +147,7 @@ TEST(ControllerBaseRaceTest, AnOperationEndsOnceInEverySchedule) {
     const auto close = agent->After(3ms, [&] {
       task->Close([&] {
         closed = true;
-        // As the agent does, on its own loop.
+        // Destroy the controller on the agent's loop, as the agent does.
         agent->Post([&] { task.reset(); });
       });
     });

@@ -43,7 +43,8 @@ std::string Show(const RoleStep& step) {
   return text;
 }
 
-// Every event in every state that a new node can get into. Cells that change nothing are left out.
+// Returns a table of the outcome of every event in every state that a new node can reach. Events
+// that change nothing are left out.
 std::string Table() {
   using Key = std::tuple<RolePhase, bool, bool>;
   const auto key = [](const RoleState& s) {

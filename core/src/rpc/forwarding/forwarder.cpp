@@ -183,8 +183,8 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
   // Retries the call if that is safe and time is left. If this returns false, the caller gets the
   // outcome.
   bool Retry(const LeaderCallPtr& call, const Status& outcome) {
-    // A call without a deadline has spent its timeout waiting for the unreachable leader, so give
-    // it a new timeout.
+    // If the caller set no deadline, the call may have used up the forwarder's own timeout on the
+    // unreachable leader, so restart that timeout.
     if (call->abandoned.exchange(false) && !call->context->deadline()) {
       const bool led = HasKnownLeader(RouteOf(*call->context));
       call->give_up_at = clock_.SteadyNow() + (led ? kLeaderWaitTimeout : kDeposedLeaderTimeout);
@@ -250,7 +250,8 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     return clock_.SteadyNow() < call.give_up_at && !stopped();
   }
 
-  // Returns a ticket, or null while this manager is not ready for the call.
+  // Returns a ticket that counts the call as being answered here, or null while this manager is not
+  // ready for the call.
   Ticket AdmitLocally(const CallContext& context) const {
     const std::lock_guard lock(mutex_);
     const bool ready = stage_ == Stage::kServing ||

@@ -1,4 +1,4 @@
-// Forwards calls to the leader that a RouteFinder names.
+// Forwards calls to the leader. A RouteFinder (swarm/proxy.h) says which manager that is.
 #pragma once
 
 #include <memory>
@@ -10,8 +10,8 @@
 
 namespace swarm::rpc {
 
-// How far this manager is ready to answer calls as the leader. A call waits until the manager is
-// ready for it.
+// This manager's readiness to answer calls as the leader. A call waits until the manager is ready
+// for it.
 enum class Stage : unsigned char {
   kHolding,   // its store accepts no writes yet
   kStarting,  // its store accepts writes, and the leader's components are starting

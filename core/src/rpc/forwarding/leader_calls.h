@@ -28,7 +28,8 @@ class SWARM_EXPORT LeaderCalls {
   // null for the role that the configured plugin lacks. If both are null, this manager answers all
   // calls.
   void Begin(RouteFinder* finder, Proxy* proxy);
-  // Returns the barrier for reads. Refuse and End detach it from the store and the consensus.
+  // Returns the barrier that holds reads until a majority confirms the leader. Refuse and End
+  // detach it from the store and the consensus.
   ReadBarrier& barrier() { return barrier_; }
   // Null unless there is a `finder`. Valid until End.
   Forwarder* forwarder() { return forwarder_.get(); }

@@ -192,7 +192,8 @@ TEST_F(ForwarderTest, AForwardedCallIsNotForwardedAgain) {
   EXPECT_EQ(leaders_["m2"].calls, 0);
 }
 
-// Another manager already regards this manager as the leader, a moment before it is.
+// Another manager already regards this manager as the leader, a moment before this manager knows
+// that it leads.
 TEST_F(ForwarderTest, AForwardedCallWaitsUntilThisManagerLeads) {
   call_.metadata = {{"redirect", "10.0.0.1:7"}};
   Call();

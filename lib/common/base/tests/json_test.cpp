@@ -24,7 +24,7 @@ TEST(JsonTextTest, WritesWhatItRead) {
 
 TEST(JsonTextTest, SaysWhyATextIsRefused) {
   EXPECT_THAT(ErrorOf("{\n\"a\" 1}"), ::testing::StartsWith("parse error at line 2"));
-  // The library has other words for this since its version 3.11.3.
+  // nlohmann::json changed the wording of this error in its version 3.11.3.
   EXPECT_THAT(ErrorOf(""), testing::ContainsRegex("unexpected end of input|an empty input"));
   EXPECT_THAT(ErrorOf("[1e999]"), HasSubstr("number overflow"));
   EXPECT_LE(ErrorOf('"' + std::string(100000, 'x')).size(), 300U);

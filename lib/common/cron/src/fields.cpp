@@ -71,7 +71,7 @@ class FieldParser {
   }
 
   Result<Range> ValuesOf(std::string_view text) const {
-    // Sunday has two numbers; `*` counts each day once.
+    // Only the day of week ends at 7. Both 0 and 7 are Sunday, so `*` stops at 6.
     if (text == "*") return Range{field_.first, field_.last == 7 ? 6 : field_.last};
     const std::size_t dash = text.find('-');
     SWARM_ASSIGN_OR_RETURN(const unsigned first, Value(text.substr(0, dash)));

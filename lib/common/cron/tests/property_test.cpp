@@ -1,5 +1,5 @@
-// Random expressions at random times, mostly near a change of the clocks, against a slow second
-// implementation.
+// Compares Expression::Next with a slow second implementation (minute_walk.h), for random
+// expressions and times, mostly near a change of the clocks.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -52,7 +52,7 @@ bool Same(const Members& a, const Members& b) {
   return true;
 }
 
-// Compares two values that are neither numbers nor texts.
+// Compares two values, each of which is nil, a struct, a map or a list.
 Result<bool> EqualMembers(const Value& a, const Value& b) {
   const auto kind = [](const Value& value) {
     return value.is_pointer ? 3 : value.members()->is_list ? 2 : value.members()->is_map ? 1 : 0;

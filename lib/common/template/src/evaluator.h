@@ -1,4 +1,4 @@
-// Runs a parsed template.
+// Runs a parsed template in Go's template language. `dot` is the current value, written as {{.}}.
 #pragma once
 
 #include <cstddef>
@@ -78,7 +78,7 @@ class Evaluator {
 
   // --- errors ---
   using Place = std::variant<const Action*, const Pipeline*, const Command*, const Operand*>;
-  // At sets the position that the next Error reports.
+  // The function At sets the position that the next Error reports.
   template <class Node>
   void At(const Node& node) {
     at_ = &node;

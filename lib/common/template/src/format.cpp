@@ -10,7 +10,7 @@
 namespace swarm::templates {
 namespace {
 
-// As strconv.CanBackquote.
+// Returns whether the text can be written as a raw string, like Go's strconv.CanBackquote.
 bool CanStandInBackquotes(std::string_view text) {
   while (!text.empty()) {
     const std::string_view rune = gotext::FirstRune(text);

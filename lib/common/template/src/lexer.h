@@ -1,4 +1,4 @@
-// Cuts a template's text into tokens.
+// Cuts the text of a Go template into tokens. An action is a part in {{ }}.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Reads a template's text.
+// Parses the text of a Go template.
 #pragma once
 
 #include <string_view>

@@ -97,7 +97,8 @@ Result<Value> Evaluator::Field(const std::string& name, const Value& value,
     if (!found) return Error("map has no entry for key " + gotext::Quote(name));
     return *found;
   }
-  // A payload's context embeds the plain context, whose fields are promoted as in Go.
+  // The data for a payload (a secret or config) embeds the ordinary context, whose fields are
+  // promoted as in Go.
   if (members && members->type == kPayloadType && !found) {
     found = members->entries.front().second.members()->Find(name);
   }

@@ -1,4 +1,4 @@
-// Reads the inner parts of actions: tokens and pipelines.
+// Reads the tokens and pipelines inside a Go template's actions, which are the parts in {{ }}.
 #pragma once
 
 #include <cstddef>

@@ -35,7 +35,8 @@ Result<std::string> MetadataFromSnapshot(const wal::Snapshot& snapshot, const Op
 }  // namespace
 
 // Names that begin with "wal" or "snap" belong to lib/log/wal, including the leftovers of a repair
-// or a crash. Any other file but the salvage request comes from another plugin.
+// or a crash. Any other file, except for the operator's kSalvageRequest, comes from another
+// consensus plugin.
 bool HasOtherLog(FileSystem& files, const Options& options) {
   const auto names = files.List(options.storage.directory);
   return names.ok() && std::ranges::any_of(*names, [](const std::string& name) {

@@ -69,8 +69,8 @@ Status SavedWal::Write(const wal::StorageOptions& options, const NodeInfo& node,
   self.mutable_status();
   Membership membership;
   membership.members[self.raft_id()] = self;
-  // The only entry in `removed` is the new log's ID. The former members are not listed, because
-  // that would make them discard their logs.
+  // The log's ID is stored as a special entry among the removed members (see membership.h). The
+  // former members are not listed, because that would make them discard their logs.
   membership.removed.insert(membership.NextLogId(runtime_.clock().Now()));
 
   SWARM_RETURN_IF_ERROR(wal::CreateStorage(runtime_.files(), options, self.SerializeAsString()));

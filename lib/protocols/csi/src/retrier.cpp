@@ -9,7 +9,7 @@
 namespace swarm::csi {
 namespace {
 
-// Plugins are small programs; more concurrent calls would only queue up there.
+// CSI plugins are small programs; more concurrent calls would only queue up there.
 constexpr std::size_t kMaxJobsPerPlugin = 16;
 
 }  // namespace

@@ -30,7 +30,7 @@ class Service final : public grpc::CallbackGenericService {
   }
 
  private:
-  // Deletes itself, as gRPC wants it.
+  // Deletes itself in OnDone, as gRPC's callback API requires.
   class Call final : public grpc::ServerGenericBidiReactor {
    public:
     Call(Service& service, std::string method) : service_(service), method_(std::move(method)) {

@@ -1,4 +1,4 @@
-// The plugin of one node on a unix socket, served by gRPC's own server.
+// The fake CSI plugin of one node on a unix socket, served by gRPC's own server.
 #pragma once
 
 #include <memory>

@@ -51,9 +51,10 @@ std::string AttachmentEvent(const std::string& network, const std::string& membe
   return Wrap(wire::NETWORK_EVENT, event);
 }
 
-// Most Docker Engines before release 29 treat the endpoint of a BEGIN as enabled, whatever it says.
-// They understand a CHANGE only if it disables an endpoint. So a disabled endpoint is sent as
-// CHANGE, and every other live entry as BEGIN.
+// An endpoint is a task's record in "endpoint_table". Most Docker Engines before release 29 treat
+// the endpoint in a BEGIN event as enabled, even if it is marked as disabled. They understand a
+// CHANGE only if it disables an endpoint. So a disabled endpoint is sent as CHANGE, and every other
+// live entry as BEGIN.
 wire::EventType EventTypeOf(std::string_view table, const Entry& entry) {
   if (entry.deleted) return wire::DELETE;
   wire::EndpointState state;
@@ -122,7 +123,8 @@ std::vector<std::string> ContentOf(const Tables& tables, const std::string& self
                                    const ContentOptions& options) {
   Pieces pieces(options.to_all);
   // Docker Engines ignore a member's records until they have heard that it is on the network. So
-  // send the attachments first, in case the receiver has missed their broadcast.
+  // send the attachments (the joins and leaves) first, in case the receiver has missed their
+  // broadcast.
   for (const std::string& id : networks) {
     const auto network = tables.networks().find(id);
     if (network == tables.networks().end()) continue;

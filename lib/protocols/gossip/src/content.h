@@ -1,4 +1,5 @@
-// Encodes the state of networks for another member, in messages small enough for a stream.
+// Encodes the gossip state of networks (their members and records) for another member, in messages
+// small enough for a stream.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,8 @@ std::string Wrap(wire::GossipType type, const google::protobuf::MessageLite& mes
 struct ContentOptions {
   bool own_only = false;    // include only this member's records
   std::string also = {};    // with own_only, include this other member's records too
-  std::uint64_t after = 0;  // include only records newer than this time
+  std::uint64_t after = 0;  // include only records newer than this Lamport time
+  // If true, only the joins and leaves of members are included, and no records.
   bool only_attachments = false;
   bool to_all = false;  // the sender sends this to all members, so nobody passes it on
 };

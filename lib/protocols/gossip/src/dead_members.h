@@ -1,6 +1,6 @@
-// Decides how long the records of a dead member are still shown to the participant's user. If only
-// the member's daemon has exited, its tasks keep running, and its machine still refuses or accepts
-// connections.
+// Decides how long the records of a dead gossip member are still shown, which means reported
+// through ParticipantEvents (participant.h). If only the member's daemon has exited, its tasks keep
+// running, and its machine still refuses or accepts connections.
 #pragma once
 
 #include <map>

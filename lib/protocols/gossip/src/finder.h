@@ -1,5 +1,5 @@
-// Searches for members, at the addresses given to Meet and at the addresses of lost members. A
-// member is lost if it has died without leaving.
+// Searches for other gossip members, at the initial addresses given to Meet and at the addresses of
+// lost members. A member is lost if it has died without leaving.
 #pragma once
 
 #include <map>
@@ -22,9 +22,9 @@ class Finder {
   void OnGone(const Known& known);
   // Returns whether the member was lost.
   bool OnAlive(const Known& known) { return lost_.erase(known.member.name) > 0; }
-  // Forgets the lost members that `known` has replaced, and returns their names.
+  // Forgets the lost members whose address `known` now has, and returns their names.
   std::vector<std::string> TakeReplaced(const Known& known);
-  // Call it every second.
+  // Tries to reach the members and addresses that are due. Call it every second.
   void Look();
 
   struct Lost {

@@ -7,7 +7,8 @@
 namespace swarm::gossip {
 namespace {
 
-// The deepest nesting is an event in a compound, in a bulk sync, in a stream's compound.
+// The deepest real nesting is: a stream's compound message, a bulk sync, a compound message, an
+// event.
 constexpr int kMostNested = 4;
 
 template <class Message>
@@ -110,6 +111,7 @@ Inbox::Way Inbox::OnGossip(const Endpoint& from, std::string_view bytes, Way way
 
 void Inbox::OnNodeEvent(const wire::NodeEvent& event, std::string_view bytes) {
   const Known* known = parts_.roster.FindAlive(event.node_name());
+  // For a node event, CHANGE means that the member leaves the cluster.
   if (event.type() != wire::CHANGE || known == nullptr || known->leaving) return;
   parts_.roster.Leaving(event.node_name());
   parts_.news.Queue(Broadcasts::Rank::kPassedOn, "leaving:" + event.node_name(),

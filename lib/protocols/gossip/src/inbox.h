@@ -28,8 +28,9 @@ class Inbox {
     States& states;
     Sync& sync;
     Broadcasts& news;
-    // Called when another member's Participant::Spread has arrived. The argument keeps the stream
-    // open, so that member waits until the argument is destroyed.
+    // Called when changes have arrived that another member sent directly to all members
+    // (Participant::Spread). The argument keeps the stream open, so the sender waits until the
+    // argument is destroyed.
     Function<void(Function<void(std::string)>)> on_spread;
   };
   explicit Inbox(Parts parts) : parts_(std::move(parts)) {}

@@ -9,14 +9,15 @@ namespace swarm::gossip {
 namespace {
 
 constexpr Duration kConnectLimit = std::chrono::seconds(1);
-// A witness needs time for its own attempt, plus the round trip to it.
+// A witness is another member that tries to connect on this member's behalf. It needs time for its
+// own attempt, plus the round trip to it.
 constexpr Duration kRoundLimit = std::chrono::milliseconds(1250);
 constexpr int kRoundsToConfirm = 3;
 constexpr std::size_t kWitnesses = 3;
 // A member is suspected when it has left a ping unanswered for this long.
 constexpr Duration kUnansweredPingTime = std::chrono::seconds(1);
-// A path counts as closed after this many failed connections. One failure is not enough, because
-// the outage that is to be confirmed may have caused it.
+// The path to a member counts as closed, as by a firewall, after this many failed connections. One
+// failure is not enough, because the outage that is to be confirmed may have caused it.
 constexpr int kPathCredit = 2;
 constexpr Duration kOpenPathInterval = std::chrono::minutes(1);
 constexpr Duration kFailedPathInterval = std::chrono::seconds(10);

@@ -25,7 +25,7 @@ class MachineProber {
   MachineProber(Loop& loop, const Clock& clock, Messenger& messenger, Roster& roster,
                 OnSilent on_silent);
 
-  // The machine at each of these addresses is tried once when its member is suspected.
+  // Sets the addresses whose machines get one connection attempt when their member is suspected.
   void SetWatched(const std::vector<std::string>& addresses);
   // See Participant::ConfirmSilence.
   void SetConfirming(bool confirming);

@@ -53,7 +53,8 @@ void Messenger::Ask(const Endpoint& to, std::string_view message, bool awaits_an
                     Duration at_most, Function<void(Result<std::string>)> done) {
   const std::string key = keys_.empty() ? "" : keys_.front();
   auto frame = Seal(message, key, NewNonce());
-  // If sealing failed, the empty frame makes the transport report an error later, like any other.
+  // If sealing failed, the empty frame makes the transport report an error, so `done` still runs
+  // later.
   transport_->Ask(
       to, frame.ok() ? *std::move(frame) : std::string(), awaits_answer, at_most,
       [this, awaits_answer, done = std::move(done)](Result<std::string> answer) mutable {

@@ -3,7 +3,7 @@
 namespace swarm::gossip {
 namespace {
 
-// Deeper than anything a member sends.
+// The limit on nesting, which is deeper than any message that a member sends.
 constexpr int kDeepest = 8;
 
 constexpr std::uint8_t kNil = 0xc0, kFalse = 0xc2, kTrue = 0xc3;

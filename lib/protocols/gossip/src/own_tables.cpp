@@ -1,6 +1,6 @@
 // This member's own entries in the tables. After a restart, other members still have its old
-// entries. An entry that is written again continues from its old time, and the rest are deleted
-// after a while.
+// entries. An entry that is written again continues from its old Lamport time, and the rest are
+// deleted after a while.
 #include <utility>
 
 #include "tables.h"
@@ -135,7 +135,8 @@ void Tables::EndRestore() {
   }
 }
 
-// Handles another member's report about this member's attachment, and refutes it if it is wrong.
+// Handles another member's report about whether this member is on a network, and refutes it if it
+// is wrong.
 void Tables::CorrectAttachment(const wire::NetworkEvent& event) {
   ++changes_;
   const bool joined = event.type() == wire::BEGIN;

@@ -238,8 +238,8 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     repeats_.push_back(std::make_unique<Repeat>(loop_, *random_, period, std::move(fn)));
   }
 
-  // Runs a callback of the user in its own turn of the loop, because it may change this member's
-  // state.
+  // Runs a callback of the participant's owner in its own turn of the loop, because the callback
+  // may change this member's state.
   void Later(Function<void()> fn) {
     later_.push_back(std::move(fn));
     if (!later_timer_) {

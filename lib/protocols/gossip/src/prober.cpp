@@ -98,7 +98,8 @@ void Prober::FinishProbe() {
   if (probe_.answered_stream) {
     roster_.AddSlowness(-1);
   } else {
-    // If the helpers did not answer either, the fault probably lies with this member.
+    // If the helpers (the members that were asked to ping indirectly) did not answer either, the
+    // fault probably lies with this member.
     roster_.AddSlowness(
         probe_.awaited_nacks == 0 ? 1 : std::max(0, probe_.awaited_nacks - probe_.nacks));
     roster_.DoesNotAnswer(probe_.name, probe_.incarnation);

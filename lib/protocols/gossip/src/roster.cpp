@@ -16,8 +16,8 @@ constexpr std::size_t kLongestName = 256;
 constexpr std::size_t kLongestMeta = 512;
 constexpr std::size_t kVersionBytes = 6;
 constexpr int kMaxSlowness = 7;
-// How long a dead member stays in the list. Meanwhile it still gets news, so that it can refute its
-// death.
+// How long a dead member stays in the list. Meanwhile it still gets broadcasts, so that it can
+// refute its death.
 constexpr Duration kAnnounceDeathFor = 30s;
 
 bool IsValidMember(const Member& member) {

@@ -1,5 +1,6 @@
-// The list of members and their states. Members tell each other of changes. The report with the
-// highest incarnation wins, and only a member itself can raise its incarnation.
+// The list of members and their states. Members tell each other of changes. Each report has an
+// incarnation, a counter that only the member itself can raise. The report with the highest
+// incarnation wins.
 #pragma once
 
 #include <map>
@@ -55,7 +56,7 @@ class Roster {
   void Dead(const Accusation& accusation);
   void Merge(const std::vector<Member>& members);
   void Leaving(const std::string& name);
-  // Reports that a member has failed this member's own probe.
+  // Reports that a member has not answered this member's own pings.
   void DoesNotAnswer(const std::string& name, std::uint32_t incarnation);
 
   // Announces that this member leaves. It no longer refutes claims that it is suspect or dead.

@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kRoundInterval = 200ms;
-// Wait briefly before a round, because news often comes in bursts.
+// Wait briefly before a round, because broadcasts (news) often come in bursts.
 constexpr Duration kBatchDelay = 5ms;
 constexpr std::size_t kFanout = 3;
 constexpr Duration kGossipToDeadFor = 30s;

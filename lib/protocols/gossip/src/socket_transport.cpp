@@ -164,7 +164,7 @@ void Sockets::Receive() {
       [self = shared_from_this()](error_code error, std::size_t size) {
         if (!self->packets_.is_open()) return;
         const auto receiver = self->receiver_.lock();
-        // An error here concerns an earlier sent packet, whose receiver was not listening.
+        // Ignore errors: they concern a packet that was sent earlier to a closed port.
         if (!error && receiver && ++receiver->packets <= kMostPackets) {
           self->loop_.Post([weak = self->receiver_, from = EndpointFrom(self->sender_),
                             packet = std::string(self->packet_.data(), size)]() mutable {

@@ -22,7 +22,7 @@ enum class Extent : std::uint8_t {
 class States {
  public:
   // `apply` gets each member's attachment to a network. `met` gets the other side's name after each
-  // exchange, which has made this member known there.
+  // exchange; from then on, that side knows this member.
   States(Messenger& messenger, Roster& roster, DeadMembers& dead, const Tables& tables,
          Function<void(const wire::NetworkEvent&)> apply, Function<void(const std::string&)> met)
       : messenger_(messenger),

@@ -1,4 +1,5 @@
-// The time that a suspect member has to refute the suspicion. It shrinks as more members agree.
+// The time that a gossip member who is suspected of being dead has to refute that. It shrinks as
+// more members agree.
 #pragma once
 
 #include <memory>

@@ -8,8 +8,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// How many Docker Engines are asked for their records after an attach. Each engine sends its whole
-// tables, so asking all of them would be costly.
+// How many Docker Engines are asked for their records after this member joins a network. Each
+// engine sends its whole tables, so asking all of them would be costly.
 constexpr int kMostEnginesAsked = 16;
 constexpr Duration kNewOnNetworkFor = 60s;
 constexpr Duration kAnswerLimit = 10s;
@@ -198,6 +198,8 @@ void Sync::Tell(const std::string& member, const Known& known) {
   const std::uint64_t after = sent_up_to == contact.sent_up_to.end() ? 0 : sent_up_to->second;
   ContentOptions options{.own_only = true, .after = after, .to_all = true};
   if (std::exchange(contact.was_away, false) && IsSwarmd(member)) options.also = member;
+  // `changes` is part of the key of the cache last_sent_. 0 stands for content that is made for one
+  // member, and is never reused.
   const std::uint64_t changes = options.also.empty() ? parts_.tables.changes() + 1 : 0;
   if (changes == 0 || last_sent_.network != network || last_sent_.after != after ||
       last_sent_.changes != changes) {
@@ -290,7 +292,8 @@ void Sync::CompareWith(const std::string& network, bool engines, int tries) {
   ContentOptions options;
   if (IsSwarmd(member)) {
     message.add_digests(DigestOf(network));
-    // Include the other member's attachment, so that it notices if that is out of date.
+    // Include what this member knows of the other member's attachment to the network, so that the
+    // other member notices if that is out of date.
     options.own_only = true;
     options.also = member;
     options.only_attachments = true;
@@ -310,6 +313,7 @@ void Sync::OnBulkSync(const wire::BulkSync& message, const Endpoint& from) {
   if (const auto contact = contacts_.find(member); contact != contacts_.end() && !digests) {
     for (const std::string& network : message.networks()) contact->second.to_request.erase(network);
   }
+  // In this protocol, `unsolicited` means that the sender awaits an answer.
   if (!message.unsolicited()) return;
   Answer answer;
   answer.to = known != nullptr
@@ -346,7 +350,7 @@ void Sync::RunAnswers() {
 
 void Sync::Send(const Endpoint& to, std::deque<std::string> pieces, wire::BulkSync message,
                 Function<void(const Status&)> done) {
-  // The last piece comes in the message itself.
+  // The last piece is sent as the payload of the BulkSync message.
   message.set_payload(std::move(pieces.back()));
   pieces.back() = Wrap(wire::BULK_SYNC, message);
   SendPieces(to, std::move(pieces), std::move(done));

@@ -34,7 +34,7 @@ class Sync {
     Roster& roster;
     Tables& tables;
     States& states;
-    // Runs a callback of the user when nothing else is under way.
+    // Runs a callback of the Participant's owner later, in its own turn of the loop.
     Function<void(Function<void()>)> later;
   };
   explicit Sync(Parts parts) : parts_(std::move(parts)) {}
@@ -52,11 +52,13 @@ class Sync {
   void OnKnows(const std::string& member) { contacts_[member].knows_us = true; }
   void OnMet(const std::string& member) { RunNextExchange(member); }
   void OnReturned(const std::string& member);
+  // Other members had declared this member dead.
   void OnRevived();
   void OnGone(const std::string& member);
   // Called after the message's records have been applied.
   void OnBulkSync(const wire::BulkSync& message, const Endpoint& from);
 
+  // See Participant::Spread.
   void Spread(const std::string& network, Duration at_most, Function<void()> done);
   // Compares the records of each network with those of one random member.
   void Compare();
@@ -74,7 +76,7 @@ class Sync {
     bool was_away = false;  // the contact was away, and may have forgotten its own records
     std::map<std::string, PendingRequest> to_request;  // the networks whose records to request
     std::set<std::string> to_send;  // the networks for which to send this member's records
-    // The time up to which records were sent, by network.
+    // The Lamport time up to which records were sent, by network.
     std::map<std::string, std::uint64_t> sent_up_to;
     bool busy = false;
     Duration pause{};  // the delay after a failure

@@ -7,14 +7,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Deletions are remembered this long, so that stale gossip cannot undo them. Attachments are
-// remembered a little longer, because the records depend on them.
+// Deletions are remembered this long, so that stale gossip cannot undo them. Attachments (which
+// member is on which network) are remembered a little longer, because the records depend on them.
 constexpr Duration kRecordRetention = 30min;
 constexpr Duration kAttachmentRetention = kRecordRetention + 25s;
 // How long records are kept without a report that their owner is on the network.
 constexpr Duration kUnheardRetention = 2min;
 constexpr std::size_t kLongestId = 256;
-// A task's record lists its published ports, which may take a third of a task of 640 KiB.
+// A task's record lists its published ports, which may take a third of the task's size of up to 640
+// KiB.
 constexpr std::size_t kLargestValue = 256u << 10;
 constexpr std::size_t kMostBytes = 64u << 20;
 constexpr std::size_t kMostAttachments = 200'000;
@@ -64,6 +65,7 @@ bool Tables::HasRoom(std::size_t bytes) {
 }
 
 bool Tables::Apply(const wire::NetworkEvent& event) {
+  // For a network event, BEGIN means that the member joins, and CHANGE that it leaves.
   const bool joined = event.type() == wire::BEGIN;
   if ((!joined && event.type() != wire::CHANGE) || !IsId(event.network_id()) ||
       !IsId(event.node_name()) || event.l_time() >= LamportClock::kLimit) {

@@ -1,5 +1,5 @@
-// Tests which suspects are reported as unreachable machines. The first three members are watched,
-// as managers are.
+// Tests when a gossip member that is suspected of being dead is reported as an unreachable machine.
+// The first three members play the managers: every member gets their addresses through Meet.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -94,7 +94,7 @@ TEST(ParticipantTest, ARestartGoesUnnoticed) {
   for (int i = 0; i < cluster.size(); ++i) EXPECT_EQ(cluster[i].deaths, 0) << i;
   EXPECT_EQ(cluster[0].records_gone, before);
   EXPECT_TRUE(cluster.AllAgree()) << Why(cluster);
-  // The member's new writes take effect, although its clock has restarted.
+  // The member's new writes take effect, although its Lamport clock has restarted.
   cluster[2].Put(kNet, kPeers, "e2", "new");
   cluster[2].Remove(kNet, kPeers, "old");
   EXPECT_TRUE(cluster.UntilAllAgree(3s)) << Why(cluster);

@@ -66,7 +66,7 @@ class SimulatedMember final : public ParticipantEvents {
   std::string silent_machines;
   int deaths = 0;
   int records_gone = 0;
-  // If set, spreads are collected here and left unconfirmed.
+  // If set, the ids from OnSpread are collected here instead of being confirmed.
   std::optional<std::vector<std::uint64_t>> unconfirmed;
 
  private:

@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Runs `fn` on the loop after a while; no timer has to be kept for it.
+// Runs `fn` on the loop after `delay`. The caller need not keep a timer.
 void Later(Loop& loop, Duration delay, Function<void()> fn) {
   auto timer = std::make_shared<std::unique_ptr<Timer>>();
   *timer = loop.After(delay, [timer, fn = std::move(fn)]() mutable {

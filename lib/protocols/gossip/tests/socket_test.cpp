@@ -166,7 +166,7 @@ TEST(SocketTest, InvalidAndExcessClientsAreDisconnected) {
   Stranger wrong_key(Address(1));
   wrong_key.Say(std::string("\x0a\0\0\0\x1d\x01", 6) + std::string(28, 'x'));
   EXPECT_TRUE(wrong_key.IsDisconnected());
-  // Clients that only connect must not take the places of others.
+  // One address may have at most 16 open streams, so a further connection is closed.
   std::vector<std::unique_ptr<Stranger>> silent;
   silent.reserve(16);
   for (int i = 0; i < 16; ++i) silent.push_back(std::make_unique<Stranger>(Address(1)));

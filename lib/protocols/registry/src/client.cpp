@@ -76,7 +76,7 @@ bool IsLoopback(const std::string& host) {
   return name == "localhost" || (address && address->loopback());
 }
 
-// Returns the URL's server in a canonical form, or an empty string.
+// Returns the URL's server in a canonical form, or an empty string if the URL is invalid.
 std::string ServerNameOf(const std::string& url) {
   const auto origin = OriginOf(base::ToLower(url));
   if (!origin.ok()) return "";
@@ -414,9 +414,9 @@ void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
                                       "its login server " + origin->host +
                                           " has no TLS; add it to plain_http if that is intended"});
   }
-  // Present the client certificate that is configured for the registry, not the one for the token
-  // server. Otherwise any registry could name that server and get a token that was issued for that
-  // certificate.
+  // Present the client certificate that is configured for the registry, not the token server's.
+  // Otherwise any registry could name a token server, and get a token that was issued for this
+  // node's certificate there.
   request.certificate = CertificateFor(options_, question->host);
   SendFollowingRedirects(
       nullptr, request, question->redirect_host.empty() ? ServerNameOf(request.url) : "", 0,

@@ -50,7 +50,8 @@ http::Request TokenRequest(const Challenge& challenge, const Login& login,
   if (scope.empty() && !repository.empty()) scope = "repository:" + repository + ":pull";
   const std::string service = ValueOf(challenge, "service");
   std::vector<std::string> fields;
-  // OAuth 2 has all scopes in one field, and the older protocol has a field for each.
+  // OAuth 2, which is used with an identity token, has all scopes in one field, so they are not
+  // split at spaces. The older protocol has a field for each scope.
   for (const std::string& one :
        base::SplitNonEmpty(scope, login.identity_token.empty() ? " " : "\n")) {
     fields.push_back("scope=" + http::Escape(one));

@@ -138,7 +138,8 @@ TEST_F(ClientTest, AWrongLoginIsTriedOnce) {
   EXPECT_TRUE(script_.replies.empty());
 }
 
-// Without TLS, the operator of a registry could read the password of a user whose service names it.
+// A registry must not be able to make the client send a password unencrypted, by naming a token
+// server without TLS.
 TEST_F(ClientTest, SendsNoLoginWithoutTls) {
   const std::string challenge = R"(Bearer realm="http://a.example/t")";
   script_.replies = {Wants(challenge)};

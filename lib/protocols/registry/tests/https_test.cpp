@@ -27,7 +27,7 @@ class HttpsTest : public testing::Test {
     setenv("no_proxy", "127.0.0.1", 1);
   }
 
-  // Registries on loopback need no setting.
+  // The options are empty, because the client falls back to plain HTTP on loopback.
   Client NewClient() {
     return {registry::MakeTransport(*runtime_, std::chrono::minutes(1), authorities_),
             runtime_->clock(),
@@ -171,7 +171,8 @@ TEST_F(HttpsTest, ADeadRegistryIsUnavailable) {
   EXPECT_EQ(answer.get_future().get().status().code(), Code::kUnavailable);
 }
 
-// The server answers only after the transport has ended, so a transport that waits never ends.
+// The server answers only after the transport has ended, so a destructor that waited for the
+// request would hang.
 TEST_F(HttpsTest, DestroyingTheTransportDoesNotWaitForRequests) {
   constexpr auto kNever = std::chrono::minutes(1);
   std::promise<void> asked;

@@ -8,8 +8,9 @@
 
 namespace swarm::cron {
 
-// Uses the record of the plugin `schedules`, which has the leader's time zone. So it returns
-// nothing if no leader has run the schedule yet, and a past time if no leader runs it any more.
+// Reads the record that the plugin `schedules` keeps in the store, because that record has the
+// leader's time zone. Returns nothing if no leader has run the schedule yet, and a past time if no
+// leader runs the schedule any more.
 std::optional<Time> NextRun(const Reader& reader, const pb::Service& service);
 
 }  // namespace swarm::cron

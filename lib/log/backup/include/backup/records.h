@@ -1,4 +1,5 @@
-// The records of the plugin backup that other plugins read. Threading: [any].
+// The records that the plugin `backup` keeps in the store, and that other plugins read. Threading:
+// [any].
 #pragma once
 
 #include <string>

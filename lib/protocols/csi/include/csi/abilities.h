@@ -1,4 +1,4 @@
-// Which of the protocol's optional calls a plugin answers.
+// Finds out which optional calls of the Container Storage Interface (CSI) a CSI plugin supports.
 #pragma once
 
 #include "csi/plugin.h"

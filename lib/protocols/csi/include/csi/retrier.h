@@ -27,7 +27,7 @@ class Retrier {
   ~Retrier();
 
   // Reports that the object has changed. Its work starts at once, or again after the running work
-  // has finished, and its count of failures is reset. The concurrency limit applies to each
+  // has finished, and its count of failures is reset. The concurrency limit applies to each CSI
   // `plugin` separately, so that a hung plugin does not hold up the objects of other plugins.
   void Wake(const std::string& key, const std::string& plugin = {});
   // Starts no more work on the object. Running work goes on.

@@ -1,6 +1,7 @@
 // Encrypts and decrypts the messages of a gossip cluster. The plaintext may be compressed.
-// Protocol: a UDP packet is version 1, nonce, AES-128-GCM ciphertext and tag. Over TCP, type 10 and
-// the length come first, and these five bytes are authenticated too.
+// Protocol: a UDP packet consists of the encryption version (1), nonce, AES-128-GCM ciphertext and
+// tag. Over TCP, the message type (10) and the length come first, and these five bytes are
+// authenticated too.
 #pragma once
 
 #include <array>

@@ -1,7 +1,7 @@
 // The packet with which the leader tells its address to a worker that has lost its managers.
 //
 // The packet is not encrypted, because a worker has no keys after a reboot. So it is only a hint:
-// the worker believes it once the manager at that address has shown its certificate.
+// the worker trusts the address only once the manager at that address has shown its certificate.
 #pragma once
 
 #include <optional>

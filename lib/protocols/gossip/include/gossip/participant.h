@@ -17,8 +17,8 @@
 
 namespace swarm::gossip {
 
-// An entry of a table. A record is "shown" from OnRecord until OnRecordGone. Only its owner changes
-// it; the value is opaque here.
+// An entry of a table. A record is "shown" to the caller from OnRecord until OnRecordGone. Only the
+// member that wrote it, its owner, changes it; the value is opaque here.
 struct Record {
   std::string network;  // the cluster's id of the network
   std::string table;    // "endpoint_table", "overlay_peer_table"
@@ -34,7 +34,7 @@ struct KnownMember {
   std::string address;  // "10.0.0.7"
   std::string meta;     // opaque, up to 512 bytes; engines have none
   bool alive = true;
-  // True if the member has missed a probe, and has a few seconds to show that it is alive.
+  // True if the member has not answered a ping, and has a few seconds to show that it is alive.
   bool suspect = false;
 
   friend bool operator==(const KnownMember&, const KnownMember&) = default;
@@ -97,11 +97,13 @@ class Participant {
   // Sets the addresses of other members to join. They are tried until a member answers, and again
   // whenever this member is alone.
   virtual void Meet(std::vector<std::string> addresses) = 0;
-  // Sets whether this member, with the help of others, probes each suspect's machine for some
-  // seconds. If so, it also connects to every member once a minute, to at most eight a second.
+  // Sets whether this member confirms that a suspect's machine is unreachable, by trying to connect
+  // to it for some seconds, with the help of other members. If so, it also connects to every member
+  // once a minute (to at most eight a second), to learn which members a firewall blocks anyway.
   virtual void ConfirmSilence(bool confirm) = 0;
-  // From now on, a dead swarmd member's records are shown while its machine answers, unless its
-  // address is in `given_up`.
+  // From now on, a dead swarmd member's records are shown while its machine accepts or refuses
+  // connections, because its tasks may still run. This does not apply to the addresses in
+  // `given_up`.
   virtual void KeepWhileMachinesAnswer(std::vector<std::string> given_up) = 0;
   // Records that this dead member's machine is up, because it has answered on some other port.
   virtual void NoteAnswer(const std::string& member) = 0;
@@ -109,7 +111,7 @@ class Participant {
   // answer.
   virtual void Recall(const std::vector<KnownMember>& members) = 0;
 
-  // Takes part in a network, and exchanges all records with its members.
+  // Joins a network, and exchanges all records with its members.
   virtual void Attach(const std::string& network) = 0;
   // Leaves the network, and deletes this member's records in it.
   virtual void Detach(const std::string& network) = 0;

@@ -1,4 +1,4 @@
-// Requests to an HTTP server of ours, and its responses.
+// The requests and responses of swarmd's HTTP server (http/server.h).
 #pragma once
 
 #include <map>

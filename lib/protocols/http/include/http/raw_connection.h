@@ -1,5 +1,6 @@
 // A connection to a server, optionally with TLS, on which the caller speaks HTTP itself. It is for
-// requests that take over the connection, which a Transfer cannot hand over.
+// requests that upgrade the connection to a raw byte stream. An ordinary request (Transfer) cannot
+// hand its connection over.
 #pragma once
 
 #include <cstddef>

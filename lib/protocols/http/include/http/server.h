@@ -22,7 +22,7 @@ struct Credentials;  // see swarm/network.h
 
 namespace swarm::http {
 
-// One request under way. Dropping it without a response closes the connection.
+// One request under way. Destroying the Exchange without a response closes the connection.
 // Threading: [any]. Callbacks run on the server's thread, and never inside the call.
 class Exchange {
  public:
@@ -120,7 +120,8 @@ struct ServerTls {
   // Refuses clients without a certificate. Sessions are then never resumed, so that each connection
   // shows a certificate that is valid now.
   bool require_client_certificate = false;
-  // Replaces `certificate` and `key`, and is asked at each handshake. An error refuses the client.
+  // If set, this is called at each handshake, and its result replaces `certificate` and `key`. An
+  // error refuses the client.
   std::function<Result<std::shared_ptr<const Credentials>>()> credentials = {};
   // Decides whether to accept a client certificate, given as PEM, that `authority` has not signed.
   // If this is set, clients are asked for a certificate even without an `authority`.

@@ -1,4 +1,5 @@
-// One HTTP request and its answer, on a Driver. Most users want the simpler kit/http.h.
+// One HTTP request and its answer, run by a Driver, the event loop of HTTP clients (http/driver.h).
+// Most users want the simpler kit/http.h.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
-// Not part of the library. A short-lived program adds this file, to load libcurl and the thirty
-// libraries that it needs only when it makes a request.
+// This file is not part of the HTTP library. A short-lived program adds it to its own sources, to
+// load libcurl and the thirty libraries that it needs only when it makes a request.
 #include <curl/curl.h>
 
 #include <cstdarg>
@@ -16,7 +16,8 @@ struct Lazy<kSymbol, Returned(Handle, Option, ...)> {
     static auto* const kFunction =
         reinterpret_cast<Returned (*)(Handle, Option, ...)>(FindSymbol(kSymbol));
     std::va_list rest;
-    // libcurl dictates the enum. It is as large as an int, so its promotion moves no argument.
+    // va_start on an enum parameter is formally undefined, but libcurl dictates this signature. The
+    // enum is as large as an int, so its promotion changes nothing.
     static_assert(sizeof(Option) == sizeof(int));
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wvarargs"

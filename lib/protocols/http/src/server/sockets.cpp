@@ -83,7 +83,8 @@ int UseCurrentCredentials(SSL* connection, void* settings) {
   return 1;
 }
 
-// The connection keeps the result of the CA check, even if `also_trusts` lets the client in.
+// Accepts a certificate that the CA has signed or that `also_trusts` accepts. In the second case
+// the connection still records that the CA check failed, so certified() is false.
 int VerifyClient(X509_STORE_CTX* chain, void* settings) {
   if (X509_verify_cert(chain) == 1) return 1;
   if (X509_STORE_CTX_get_error(chain) == X509_V_OK) return 0;
@@ -269,8 +270,8 @@ class SocketStream final : public AcceptedStream,
     if (closed_ || std::exchange(ended_, true)) return;
     error_code ignored;
     if (!tls_) return static_cast<void>(socket_.shutdown(Socket::shutdown_send, ignored));
-    // Send close_notify by hand. Asio's shutdown would wait for the peer's, and drop the data
-    // before it.
+    // Send close_notify by hand. Asio's shutdown would wait for the peer's close_notify, and drop
+    // the data that precedes it.
     BIO* notice = BIO_new(BIO_s_mem());
     SSL_set0_wbio(tls_->native_handle(), notice);
     SSL_shutdown(tls_->native_handle());
