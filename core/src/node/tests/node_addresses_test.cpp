@@ -50,7 +50,7 @@ TEST_F(NodeAddressesTest, TheListenAddressDefaultsToTheConfiguredPort) {
   EXPECT_THAT(Listen("lo:70000"), HasSubstr("the port"));
 }
 
-TEST_F(NodeAddressesTest, TheClientsDefaultPortReplacesOnlyTheDefaultOfVersion2) {
+TEST_F(NodeAddressesTest, TheClientsDefaultPortAppliesOnlyWithDefaults2AndNoConfiguredAddress) {
   EXPECT_EQ(Listen("", 2377), "0.0.0.0:2377");
   EXPECT_EQ(Listen("lo", 2377), "127.0.0.1:2377");
   config_.version = 1;
@@ -140,7 +140,7 @@ TEST_F(NodeAddressesTest, EditingTheFileReplacesAMissingDataPathAddress) {
   EXPECT_EQ(addresses.data_path(), "127.0.0.1");
 }
 
-TEST_F(NodeAddressesTest, WithVersion3AnotherPortDoesNotWidenTheAddress) {
+TEST_F(NodeAddressesTest, AChangedListenRemoteReplacesOnlyThePortWithDefaults3) {
   config_.version = 3;
   NodeAddresses addresses(files(), config_, {});
   addresses.Use(ListenAt("lo"));
@@ -171,7 +171,7 @@ TEST_F(NodeAddressesTest, AnEditedLocalAddressMustAlsoBePresent) {
   }
 }
 
-TEST_F(NodeAddressesTest, AManagerAmongOthersKeepsItsAddressUntilTheNetworkIsUp) {
+TEST_F(NodeAddressesTest, AManagerKeepsItsFormerAddressWhileItHasNoRouteToOtherManagers) {
   AddressHints hints{"", "10.0.0.1:4242"};
   EXPECT_EQ(ChooseAddress("0.0.0.0:4242", hints, {}).address, "127.0.0.1:4242");
   hints.towards = [] { return std::string(); };

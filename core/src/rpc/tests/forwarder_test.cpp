@@ -393,7 +393,7 @@ TEST_F(ForwarderTest, AHeldCallTimesOutWithTheReason) {
   EXPECT_EQ(Answer(), "Unavailable: the leader is changing; try again");
 }
 
-TEST_F(ForwarderTest, ALeaderThatLeavesEndsItsCallsAndPassesNewOnesOn) {
+TEST_F(ForwarderTest, ALeavingLeaderFinishesItsCallsAndForwardsNewCalls) {
   routes_.route = Route::Here();
   const auto here = std::make_shared<SlowHere>();
   Call(call_.Context(), here);
@@ -426,7 +426,7 @@ TEST_F(ForwarderTest, ALeavingLeaderRefusesForwardedCallsWithARetryableError) {
             "closing");
 }
 
-TEST_F(ForwarderTest, AWaitingCallIsAnsweredAtTheStop) {
+TEST_F(ForwarderTest, StopRefusesAWaitingCall) {
   Call();
   simulation_.RunFor(100ms);
   forwarder_.Stop();

@@ -56,7 +56,7 @@ class DialTest : public testing::Test {
   std::list<tcp::socket> fillers_;
 };
 
-TEST(ListenTest, AListenerThatOtherMachinesReachAsksForSmallPackets) {
+TEST(ListenTest, OnlyANonLoopbackListenerLimitsTheSegmentSize) {
   const auto segment_size = [](const std::string& host) {
     const Result<Fd> listener = ListenTcp({host, "0"});
     int size = 0;
@@ -80,7 +80,7 @@ TEST_F(DialTest, ASilentAddressIsAwaitedAfterTheOthersHaveRefused) {
             "no answer in time");
 }
 
-TEST_F(DialTest, TheRefusalOfAllAddressesIsTheError) {
+TEST_F(DialTest, ReportsConnectionRefusedIfAllAddressesRefuse) {
   EXPECT_EQ(Dial({Refusing(), Refusing()}).status().cause(), CauseOfErrno(ECONNREFUSED));
 }
 

@@ -46,7 +46,7 @@ TEST_F(OpeningTest, WithoutALogASingleMemberGroupIsCreated) {
 
 // A Docker Engine that exits right after it has joined leaves a log with nothing but its metadata.
 // The group has already admitted it.
-TEST_F(OpeningTest, AnEmptyLogOfAnEngineThatJoinedWaitsForItsGroup) {
+TEST_F(OpeningTest, AManagerWithAnEmptyLogAndAJoinAddressWaitsForItsGroup) {
   docker::swarmkit::v1::RaftMember self;
   self.set_raft_id(7);
   ASSERT_EQ(wal::CreateStorage(disk(), options_.storage, self.SerializeAsString()), Status::Ok());
@@ -89,7 +89,7 @@ TEST_F(OpeningTest, AnUnencryptedLogDoesNotMatterBesideTheEncryptedOne) {
   EXPECT_EQ(opened->last, Index(1));
 }
 
-TEST(GroupMembershipTest, AnUpdateAfterTheRemovalMakesNoVoter) {
+TEST(GroupMembershipTest, UpdatingARemovedMemberDoesNotMakeItAVoter) {
   Membership group;
   raftpb::ConfChange change;
   change.set_node_id(7);

@@ -58,7 +58,7 @@ TEST_P(SilentMachineTest, AMachineWhoseDaemonHasExitedIsNotReported) {
   EXPECT_FALSE(cluster_[0].alive[cluster_[1].name]);
 }
 
-TEST_P(SilentMachineTest, RecordsStayUntilTheMachineIsSilentOrItsTasksAreGivenUp) {
+TEST_P(SilentMachineTest, ADeadMembersRecordsStayUntilItsMachineIsUnreachableOrGivenUp) {
   Start();
   const auto take_part = [this](int number) {
     cluster_[number]->KeepWhileMachinesAnswer({});

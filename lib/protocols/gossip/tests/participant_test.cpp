@@ -118,7 +118,7 @@ TEST(ParticipantTest, RecordsNotRewrittenAfterARestartAreDeleted) {
   EXPECT_TRUE(cluster[3]->MembersOf("net2").empty());
 }
 
-TEST(ParticipantTest, EndRestoreDeletesUnclaimedRecordsAtOnce) {
+TEST(ParticipantTest, EndRestoreAtOnceDeletesRecordsThatWereNotRewritten) {
   // Call EndRestore once before and once after the member has received its old state from the
   // others.
   for (const Duration restore : {0s, 3s}) {

@@ -74,7 +74,7 @@ TEST_F(TransportTest, ASilentServerDelaysOnlyItsOwnRequests) {
   WaitForHeld(3);
 }
 
-TEST_F(TransportTest, ARedirectShowsTheLoginToNoOtherServer) {
+TEST_F(TransportTest, ARedirectToAnotherServerDropsTheAuthorizationHeader) {
   const HeaderList login = {{"Authorization", "secret"}};
   EXPECT_EQ(Send({"GET", one_ + "/a", login, ""}).get()->body, "GETsecret");
   const auto reply = Send({"POST", one_ + "/moved", login, "body"}).get();

@@ -199,7 +199,7 @@ TEST_F(ClientTest, AMirrorHasAPathAndALoginOfItsOwn) {
   EXPECT_EQ(script_.Header(2, "Authorization"), NodeLoginFor("b.example"));
 }
 
-TEST_F(ClientTest, AFallbackMirrorIsAskedForATagLast) {
+TEST_F(ClientTest, AFallbackMirrorResolvesATagOnlyIfTheRegistryFails) {
   options_.fallback_mirrors["h.example"] = {"m.example"};
   script_.replies = {Found(), Status(Code::kUnavailable, "away"), Found()};
   EXPECT_EQ(Ask("h.example/app")->host, "h.example");

@@ -190,7 +190,7 @@ TEST(Tokens, MalformedTokenAnswersAreRefused) {
   }
 }
 
-TEST(Origins, HaveNoLoginInThem) {
+TEST(Origins, RefuseUrlsWithALoginOrAnotherScheme) {
   EXPECT_EQ(OriginOf("https://a.example:1/x")->host, "a.example:1");
   EXPECT_FALSE(OriginOf("http://a.example")->tls);
   for (const char* bad : {"", "ftp://a", "https://", "http://good@evil.example/", "file:///etc"})
