@@ -14,8 +14,7 @@
 
 namespace swarm::node {
 
-// Threading: [any]. `loopback`, which carries these calls, must stay valid while this object is
-// used.
+// Threading: [any]. `loopback` carries the calls, and must stay valid while this object is used.
 class OwnGateway final : public Gateway {
  public:
   OwnGateway(rpc::Loopback& loopback, const config::NodeConfig::Listen::Control& control,

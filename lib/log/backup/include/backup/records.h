@@ -1,5 +1,5 @@
-// The records that the plugin `backup` keeps in the store, and that other plugins read. Threading:
-// [any].
+// The records that the plugin `backup` keeps in the store, and that other plugins read.
+// Threading: [any].
 #pragma once
 
 #include <string>
