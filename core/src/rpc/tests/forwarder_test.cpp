@@ -192,7 +192,8 @@ TEST_F(ForwarderTest, AForwardedCallIsNotForwardedAgain) {
   EXPECT_EQ(leaders_["m2"].calls, 0);
 }
 
-// Another manager already regards this manager as the leader, a moment before it is.
+// Another manager already regards this manager as the leader, a moment before this manager knows
+// that it leads.
 TEST_F(ForwarderTest, AForwardedCallWaitsUntilThisManagerLeads) {
   call_.metadata = {{"redirect", "10.0.0.1:7"}};
   Call();
@@ -392,7 +393,7 @@ TEST_F(ForwarderTest, AHeldCallTimesOutWithTheReason) {
   EXPECT_EQ(Answer(), "Unavailable: the leader is changing; try again");
 }
 
-TEST_F(ForwarderTest, ALeaderThatLeavesEndsItsCallsAndPassesNewOnesOn) {
+TEST_F(ForwarderTest, ALeavingLeaderFinishesItsCallsAndForwardsNewCalls) {
   routes_.route = Route::Here();
   const auto here = std::make_shared<SlowHere>();
   Call(call_.Context(), here);
@@ -425,7 +426,7 @@ TEST_F(ForwarderTest, ALeavingLeaderRefusesForwardedCallsWithARetryableError) {
             "closing");
 }
 
-TEST_F(ForwarderTest, AWaitingCallIsAnsweredAtTheStop) {
+TEST_F(ForwarderTest, StopRefusesAWaitingCall) {
   Call();
   simulation_.RunFor(100ms);
   forwarder_.Stop();

@@ -1,5 +1,5 @@
-// Tests which suspects are reported as unreachable machines. The first three members are watched,
-// as managers are.
+// Tests when a gossip member that is suspected of being dead is reported as an unreachable machine.
+// The first three members play the managers: every member gets their addresses through Meet.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -58,7 +58,7 @@ TEST_P(SilentMachineTest, AMachineWhoseDaemonHasExitedIsNotReported) {
   EXPECT_FALSE(cluster_[0].alive[cluster_[1].name]);
 }
 
-TEST_P(SilentMachineTest, RecordsStayUntilTheMachineIsSilentOrItsTasksAreGivenUp) {
+TEST_P(SilentMachineTest, ADeadMembersRecordsStayUntilItsMachineIsUnreachableOrGivenUp) {
   Start();
   const auto take_part = [this](int number) {
     cluster_[number]->KeepWhileMachinesAnswer({});

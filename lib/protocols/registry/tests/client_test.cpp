@@ -138,7 +138,8 @@ TEST_F(ClientTest, AWrongLoginIsTriedOnce) {
   EXPECT_TRUE(script_.replies.empty());
 }
 
-// Without TLS, the operator of a registry could read the password of a user whose service names it.
+// A registry must not be able to make the client send a password unencrypted, by naming a token
+// server without TLS.
 TEST_F(ClientTest, SendsNoLoginWithoutTls) {
   const std::string challenge = R"(Bearer realm="http://a.example/t")";
   script_.replies = {Wants(challenge)};
@@ -198,7 +199,7 @@ TEST_F(ClientTest, AMirrorHasAPathAndALoginOfItsOwn) {
   EXPECT_EQ(script_.Header(2, "Authorization"), NodeLoginFor("b.example"));
 }
 
-TEST_F(ClientTest, AFallbackMirrorIsAskedForATagLast) {
+TEST_F(ClientTest, AFallbackMirrorResolvesATagOnlyIfTheRegistryFails) {
   options_.fallback_mirrors["h.example"] = {"m.example"};
   script_.replies = {Found(), Status(Code::kUnavailable, "away"), Found()};
   EXPECT_EQ(Ask("h.example/app")->host, "h.example");
