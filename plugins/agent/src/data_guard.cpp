@@ -19,9 +19,9 @@ constexpr Duration kDataPoll = std::chrono::seconds(1);
 // its task, and from the task's state RUNNING. The earlier deadline applies.
 constexpr Duration kCreationAfterStart = std::chrono::seconds(5);
 constexpr Duration kCreationWhileRunning = std::chrono::seconds(2);
-// Data that is still empty after those times may belong to a server with a slow entrypoint. Only a
-// task of another stack waits this much longer, because replicas often share an empty volume for
-// uploads.
+// Data that is still empty after those times may belong to a server with a slow entrypoint. A task
+// of another stack then waits this much longer. Tasks of the same stack do not, because replicas
+// often share an empty volume for uploads.
 constexpr Duration kSlowCreation = std::chrono::seconds(30);
 
 Status DataWaitStatus(const std::string& data, const std::string& rest) {
@@ -80,8 +80,9 @@ Status DataGuard::Check(const std::string& task_id, bool starts) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return Status::Ok();
   User& user = found->second;
-  // Data is exposed if a writer that is not a task may use it. That does not apply to a slot's
-  // volumes, whose entry has no target: only the node can mount them.
+  // Data is exposed if a foreign writer may use it: a process or container that is not a task. A
+  // slot's anonymous volumes, whose entry has no target, are not exposed: only the node mounts
+  // them.
   const bool is_exposed =
       user.keeps_data && std::ranges::any_of(user.written, [](const auto& data) {
         return !data.second.target.empty();

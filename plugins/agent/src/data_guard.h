@@ -1,6 +1,8 @@
-// Enforces the data safety rules on the node, for all executors. A task is neither prepared nor
-// started without the data that its assignment expects, and does not become a second writer of some
-// data by accident. Threading: [loop].
+// Enforces the rules for data (docs/reference/volumes.md) on the node, for all executors. It
+// decides by "probes", which say what is at the path of a volume or folder right now. A task is
+// neither prepared nor started without the data that its assignment expects, and does not become a
+// second writer of some data by accident.
+// Threading: [loop].
 #pragma once
 
 #include <map>
@@ -40,12 +42,14 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
     std::string name;  // "shop_db.1"
     std::string service_id;
     volumes::Writer writer;
-    bool keeps_data = false;  // if false, only swarm.volumes=exclusive makes a writer wait
+    // Whether the cluster has defaults 3. If not, only swarm.volumes=exclusive makes a writer wait.
+    bool keeps_data = false;
     bool writes_folder = false;
-    bool writes = false;                          // the task may be running
-    std::map<std::string, std::string> expected;  // identities, by volume or folder name
-    // The result of WrittenDataOf. The volumes of a slot appear as one entry, whose key and name
-    // are their SlotVolumesKey.
+    bool writes = false;  // the task may be running
+    // The identity that a probe must find, by the name of the volume or folder.
+    std::map<std::string, std::string> expected;
+    // The data that the task mounts writable, from WrittenDataOf. The anonymous volumes of its slot
+    // appear as one entry, whose key and name are their SlotVolumesKey.
     std::map<std::string, volumes::WrittenData> written;
     pb::TaskState desired = pb::RUNNING;
     // Until this time the task may be creating a database that no probe can detect yet.
@@ -72,8 +76,7 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
   Status CheckWriter(const User& user, const std::string& key, const std::string& other_id,
                      const Findings& findings) const;
   Status CheckForeignWriters(const std::string& task_id, const Findings& findings) const;
-  // Returns the database use of the data that only `user` writes, leaving out the data that `other`
-  // writes too.
+  // Returns the strongest sign of a database in the data that `user` writes and `other` does not.
   static volumes::DatabaseUse OwnDatabase(const User& user, const User& other,
                                           const Findings& findings);
   bool HasOtherWriters(const std::string& task_id) const;

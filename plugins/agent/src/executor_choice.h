@@ -15,12 +15,12 @@ namespace swarm::agent {
 // The executors with their names. The first is the default.
 using Executors = std::vector<std::pair<std::string, Executor*>>;
 
-// Stands for the executor of a task that has ended because that executor was not configured.
+// Stored in place of the executor's name once a task has ended because the node lacks its executor.
 inline constexpr std::string_view kLostExecutor = "(lost)";
 
 // Returns the executor's name for a new task. The node may lack that executor.
 std::string ChooseExecutor(const Executors& executors, const pb::Task& task);
-// Returns the executor's name for a task that an older agent has stored without it.
+// Returns the executor's name for a task that an older agent has stored without that name.
 std::string InferExecutor(const Executors& executors, const pb::Task& task,
                           const pb::TaskStatus& status);
 bool HasExecutor(const Executors& executors, std::string_view name);

@@ -44,7 +44,8 @@ void ExecutorHealth::OnAnswer(const std::string& executor,
     const auto allowed = labels.find(privileges::kAllowedByLabel);
     state.allowed = allowed == labels.end() ? "" : allowed->second;
   }
-  // The first reason stays, because each change of the description renews the session.
+  // Keep the first reason, because each change of the node's description makes the agent open a new
+  // session with its manager.
   if (reason.empty() == state.reason.empty()) return;
   state.reason = base::StatusText(reason, kLongestReason);
   if (reason.empty()) return log_.Info("The executor is available again", {{"executor", executor}});

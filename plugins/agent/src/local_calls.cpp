@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t kMaxLocalLogs = 1024;
 
-// Replaces the link to a manager. Being in memory, it needs no flow control and no keepalives.
+// Connects a StreamServer to a client on this node, in place of the usual link to a manager. Being
+// in memory, it needs no flow control and no keepalives.
 class LocalLink final : public task_link::FrameStream,
                         public std::enable_shared_from_this<LocalLink> {
  public:

@@ -25,7 +25,7 @@ class LocalCalls {
   void ServeLogs(const std::shared_ptr<LocalStream>& client, const pb::SubscriptionMessage& what);
   Result<Controller*> FindController(const std::string& task_id) const;
 
-  // See LogSubscription.
+  // These tell the open log subscriptions that a task has changed, or is about to be removed.
   void OnTask(const std::string& id);
   void OnTaskGoing(const std::string& id);
 

@@ -1,6 +1,6 @@
-// Helps a worker whose managers are unreachable, perhaps because their addresses have changed. It
-// tries the address that a leader sends in a notice. Otherwise it logs the command with which the
-// operator can name a manager.
+// Helps a worker whose managers are unreachable, perhaps because their addresses have changed. A
+// leader can send its address to the node in a notice, through the network plugin. The search then
+// tries that address. Otherwise it logs the command with which the operator can name a manager.
 // Threading: [loop], the agent's.
 #pragma once
 

@@ -104,7 +104,8 @@ void NodeMonitor::Publish() {
   }
   AddLowMemory(&found);
   for (auto& [name, message] : found) {
-    // The first message stays, because each change of the description renews the session.
+    // Keep a condition's first message, because each change of the node's description makes the
+    // agent open a new session with its manager.
     const auto held = own_conditions_.extract(name);
     message = held ? held.mapped() : base::StatusText(message, conditions::kLongestMessage);
     if (!held)
@@ -174,7 +175,7 @@ void NodeMonitor::SetGauges() {
     gauges_.emplace_back(metrics.GetGauge(std::move(name)))->Set(static_cast<double>(value));
   };
   for (const std::string_view name : conditions::kNames) {
-    // Only the leader can detect a cloned node.
+    // Only the leader can detect a cloned node, that is, two machines with one node ID.
     if (name == conditions::kCloned) continue;
     set({"swarm_node_condition",
          "1 if this node has the fault",

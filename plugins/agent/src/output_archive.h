@@ -46,7 +46,8 @@ class OutputArchive {
   const std::weak_ptr<Loop> loop_;
   const std::shared_ptr<Loop> disk_;
   std::map<const Job*, std::shared_ptr<Job>> jobs_;
-  // Only the first job copies at any time, because a log source cannot be slowed down.
+  // Jobs that must copy logs instead of moving their folder. Only the first runs at any time, which
+  // bounds the memory: an executor delivers logs without flow control.
   std::deque<std::weak_ptr<Job>> copies_;
   // [disk]
   RetainedLogs kept_;

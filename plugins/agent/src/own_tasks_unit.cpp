@@ -137,7 +137,8 @@ std::shared_ptr<const pb::Node> OwnTasksUnit::Node() noexcept {
 std::vector<pb::Task> OwnTasksUnit::List(std::string_view id_prefix) noexcept {
   std::vector<Row> found;
   std::unique_lock lock(mutex_);
-  // Each followed log looks up its task every second, so a full ID must not need a linear search.
+  // Try an exact match first, to avoid a linear search: each client that follows logs looks up its
+  // task by the full ID every second.
   auto range = rows_.equal_range(std::string(id_prefix));
   if (range.first == range.second) range = {rows_.begin(), rows_.end()};
   for (auto entry = range.first; entry != range.second; ++entry) {

@@ -61,6 +61,7 @@ bool ReadListeners(FileSystem& files, const std::string& path, std::set<TcpListe
     }
     const auto columns = base::SplitNonEmpty(std::string_view(text).substr(line, end - line), " ");
     if (std::exchange(line, end + 1) == 0) continue;
+    // The state 0A is TCP_LISTEN.
     if (columns.size() < 4 || columns[3] != "0A") return true;
     // 127.0.0.11 is the embedded DNS server of a Docker Engine.
     if (TcpListener listener = ListenerAt(columns[1]); listener.address != "127.0.0.11")

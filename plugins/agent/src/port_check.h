@@ -20,7 +20,8 @@ class PortCheck {
  public:
   // Returns null if the task has nothing to check.
   static std::unique_ptr<PortCheck> For(const pb::Task& task, FileSystem& files);
-  // `is_started` is true if the task has a health check, so that RUNNING means fully started.
+  // `is_started` is true if the task has a health check. RUNNING then means that it has finished
+  // starting, so a closed port counts as an error sooner.
   PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started);
 
   // Checks the ports, and sets or clears the "closed port" message and error

@@ -89,7 +89,7 @@ bool IsLocalMount(const pb::Mount& mount, const VolumeLists& lists, const MountP
   if (mount.type() == pb::Mount::TMPFS) return true;
   if (mount.type() == pb::Mount::BIND) return IsLocalFolder(mount.source(), points);
   if (mount.type() != pb::Mount::VOLUME) return false;
-  // A volume remembers its options, so a mount need not name them.
+  // Check the existing volume too: it keeps its driver options even if the mount names none.
   for (const auto& list : lists) {
     if (!list.ok()) continue;
     for (const NodeVolume& volume : *list) {

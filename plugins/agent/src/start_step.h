@@ -16,7 +16,7 @@ class StartStep {
   struct Circumstances {
     std::string executor;
     bool stray = false;       // the node no longer has the executor, so the task is due to stop
-    bool keeps_data = false;  // the cluster has the defaults that keep data
+    bool keeps_data = false;  // the cluster has defaults 3, so tasks wait for their data
     bool prepared = false;
     bool may_run = false;    // the task may already be running, as after a restart of swarmd
     bool restarted = false;  // the task has run here before, so its volumes have existed
@@ -25,9 +25,9 @@ class StartStep {
 
   // Adds a task that has not ended. Its templates must already be expanded.
   virtual void Add(const pb::Task& task, const Circumstances& circumstances) = 0;
-  // Called before the task is prepared, and with `starts` before it is started. An error says what
-  // the task waits for, and has no message if the wait is short. The later steps are then not
-  // asked, and this step must have the task checked again when the wait may be over.
+  // Called before the task is prepared, and again with `starts` set before it is started. An error
+  // says what the task waits for, and has no message if the wait is short. The later steps are then
+  // not asked, and this step must have the task checked again when the wait may be over.
   virtual Status Check(const std::string& task_id, bool starts) = 0;
   // Called for each new status of the task, before the status is stored and reported.
   virtual void SetState(const std::string& /*task_id*/, pb::TaskState /*state*/) {}

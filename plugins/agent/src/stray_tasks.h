@@ -15,7 +15,7 @@
 
 namespace swarm::agent {
 
-// This label marks, in the task log, the tasks of an executor for which HasExternalTasks is true.
+// Marks external tasks (see HasExternalTasks) in the file in which the agent stores its tasks.
 inline constexpr std::string_view kExternalTaskLabel = "swarm.external-task";
 
 // Returns whether the executor's tasks are external: they keep running without the executor, and

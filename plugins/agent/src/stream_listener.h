@@ -1,9 +1,9 @@
 // Listens to a manager for orders, and owns the resulting streams. An order asks the node to open a
 // stream into one of its tasks, for example for exec.
 //
-// It uses the session's manager. If that manager has no stream broker (a Docker Engine has none),
-// it tries the other managers. Streams do not depend on the session, so they outlast a change of
-// leader.
+// It uses the session's manager. If that manager has no stream broker, which the plugin
+// task-streams provides and a Docker Engine lacks, it tries the other managers. Streams do not
+// depend on the session, so they outlast a change of leader.
 // Threading: [loop].
 #pragma once
 

@@ -1,6 +1,6 @@
-// Serves one order of a manager: a command, a copy, a TCP connection or a request about volumes.
-// Relays between a link to the client's manager and a stream of the executor. Destroying the server
-// aborts both.
+// Serves one stream that a manager has ordered this node to open: a command, a file copy, a TCP
+// connection or a request about volumes. It relays data between the connection to the manager (the
+// link) and the executor's stream. Destroying the server aborts both.
 // Threading: [loop].
 #pragma once
 

@@ -35,7 +35,8 @@ std::string JudgeMemory(const MachineSample& sample, bool held);
 using MemoryByService = std::map<std::string, std::uint64_t>;  // bytes by name
 
 // Returns the service that uses the most memory, or "". The `former` answer stays until another
-// service uses a quarter more, because each change of a condition renews the session.
+// service uses a quarter more, because the answer is part of the node's description, and each
+// change of that description makes the agent open a new session.
 std::string LargestService(const MemoryByService& services, const std::string& former);
 
 }  // namespace swarm::agent

@@ -36,7 +36,7 @@ bool TakesSnapshot(const NodeVolumeRequest& request) {
          request.action() == NodeVolumeRequest::INDEX;
 }
 
-// The operations of swarm-volume are named after the actions.
+// The operations of the helper program swarm-volume are named after the actions.
 std::string OperationOf(const NodeVolumeRequest& request) {
   return base::ToLower(NodeVolumeRequest::Action_Name(request.action()));
 }
@@ -158,7 +158,8 @@ void VolumeCalls::Serve(const NodeVolumeRequest& request, Answered done) {
     LockAgainstTasks(*call, request.volume());
     return Inspect(*call);
   }
-  // Note the running imports first: one that finishes during the listing may be in no store's list.
+  // Note the running imports first: a volume whose import finishes during the listing may be in no
+  // executor's list.
   ListStores(stores_, request.fresh_sizes(), loop_, call,
              [this, own = call.get(), incoming = VolumesBeingImported()](VolumeLists lists) {
                AnswerList(*own, std::move(lists), incoming);
@@ -337,8 +338,9 @@ void VolumeCalls::AddFound(Call& call, NodeVolume volume) {
                                                Then(call, &VolumeCalls::OnOpened));
 }
 
-// Tells the snapshot which tasks write to its volumes. It also locks the volumes, so that no
-// further writer starts until the snapshot's first output (see AfterPause).
+// Tells the helper that takes a snapshot which tasks write to the volumes, so that it can pause
+// those tasks. It also locks the volumes, so that no further writer starts until the snapshot's
+// first output (see AfterPause).
 void VolumeCalls::AnswerWithWriters(Call& call, Function<void(Result<std::string>)> answer) {
   std::set<std::string> writers;
   for (const NodeVolume& volume : call.found) {

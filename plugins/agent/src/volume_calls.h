@@ -54,8 +54,8 @@ class VolumeCalls {
   // Returns false while further executors are asked for a volume of the same name.
   bool HasCheckedForDuplicates(Call& call, const NodeVolume& volume);
   void OnFound(Call& call, NodeVolume volume);
-  // Collects a volume for SNAPSHOT or an action after it in the enum. These actions begin once all
-  // their volumes are found.
+  // Adds a found volume to a call that may name several volumes: SNAPSHOT and all later values of
+  // NodeVolumeRequest::Action. The action begins once all its volumes are found.
   void AddFound(Call& call, NodeVolume volume);
   void AnswerWithWriters(Call& call, Function<void(Result<std::string>)> answer);
   void AfterPause(Call& call, const Status& status);

@@ -16,7 +16,8 @@ constexpr unsigned kOwnerOnly = 0700;
 constexpr const char* kPublished = "/published/";
 constexpr const char* kStaged = "/staged/";
 
-// Does not touch the entry itself, which may be the mount point of an unreachable server.
+// Returns whether the folder has an entry of that name. It does not touch the entry itself, which
+// may be the mount point of an unreachable server.
 bool IsListed(FileSystem& files, const std::string& folder, const std::string& name) {
   const auto names = files.List(folder);
   return names.ok() && std::ranges::binary_search(*names, name);

@@ -59,8 +59,8 @@ Status VolumeSharing::Check(const std::string& task_id, bool /*starts*/) {
 void VolumeSharing::BeginRound() {
   if (round_in_progress_ || queued_tasks_.empty()) return;
   round_in_progress_ = true;
-  // Leave out the tasks' own executor if possible. The other executors usually have few volumes or
-  // none, and their lists are then enough.
+  // If possible, do not ask the tasks' own executor for its list. The other executors usually have
+  // none of the tasks' volumes, and nothing needs to be shared then.
   const std::size_t own = tasks_.at(*queued_tasks_.begin()).store;
   const bool omits_own = std::ranges::all_of(queued_tasks_, [&](const std::string& id) {
     return tasks_.at(id).store == own && !tasks_.at(id).needs_own_list;
@@ -127,8 +127,8 @@ Status VolumeSharing::Decide(const std::string& task_id, const VolumeLists& list
   return Status::Ok();
 }
 
-// Refuses a mount that names a slot's volume. The node must check this, because the managers do not
-// see what a template in a volume's name expands to.
+// Refuses a mount that names a slot's anonymous volume, which only that slot may use. The node must
+// check this, because the managers do not see what a template in a volume's name expands to.
 Status VolumeSharing::CheckNoSlotIsNamed(const TaskVolumes& task_volumes, const VolumeLists& lists,
                                          const Index& index) {
   for (const std::string& name : task_volumes.possible_slot_names) {

@@ -1,4 +1,5 @@
-// Access to the local volumes of a node's executors.
+// Access to the local volumes of a node's executors. A "store" here is one executor's interface to
+// its volumes, not the cluster's store.
 #pragma once
 
 #include <cstddef>
@@ -35,7 +36,8 @@ using VolumeLists = std::vector<Result<std::vector<NodeVolume>>>;
 void ListStores(const VolumeStores& stores, bool fresh_sizes, const std::weak_ptr<Loop>& loop,
                 const std::weak_ptr<void>& owner, Function<void(VolumeLists)> done);
 
-// Sets the probe of each volume whose path is known. `done` runs as in ListStores.
+// Finds out what is at each volume's path, if the path is known, and sets the volume's `probe`.
+// `done` runs as in ListStores.
 void ProbeVolumes(const VolumeStores& stores, std::vector<NodeVolume> volumes,
                   const std::weak_ptr<Loop>& loop, const std::weak_ptr<void>& owner,
                   Function<void(std::vector<NodeVolume>)> done);

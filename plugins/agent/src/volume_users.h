@@ -15,7 +15,8 @@
 
 namespace swarm::agent {
 
-// Returns one key for all volumes of a slot, since only the executor knows the image's volumes.
+// Returns a key that stands for all anonymous volumes of a slot. The agent cannot name them one by
+// one, because only the executor knows the VOLUMEs of the image.
 std::string SlotVolumesKey(const std::string& service_id, std::uint64_t slot);
 
 class VolumeUsers final : public StartStep {

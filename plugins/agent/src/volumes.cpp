@@ -189,7 +189,8 @@ void Volumes::OnUnmounted(const std::string& id) {
   entry.failure.clear();
   if (entry.wanted) return;  // wanted again during the unmount
   entry.known = false;
-  // Never report a volume that no manager knows any more: that breaks SwarmKit's managers.
+  // Report the unmount only if a manager waits for it. A report about a volume that no manager
+  // knows any more breaks SwarmKit's managers.
   if (std::exchange(entry.unmount_awaited, false)) parts_.withdrawn(id);
   ForgetIfUnused(id);
   const bool empty = std::none_of(entries_.begin(), entries_.end(),

@@ -52,7 +52,7 @@ bool Worker::IsStopping() {
 }
 
 bool Worker::IsOfEarlierBoot(const Entry& entry) const {
-  // An external task is exempt, because it may run on another machine.
+  // An external task (stray_tasks.h) is exempt, because it may run on another machine.
   return !parts_.boot_id.empty() && entry.boot_id != parts_.boot_id && !entry.external;
 }
 

@@ -81,8 +81,8 @@ void Worker::PlanRestart(const std::string& id) {
 
 void Worker::PrepareRestart(const std::string& id, const VolumeLists& lists) {
   if (!RestartDelay(id)) return;
-  // On a full or hung disk the start would block, and returning managers would consider the task
-  // running.
+  // Try again later if the agent's writes have not reached the disk. On a full or hung disk the
+  // start would block, and returning managers would consider the task running.
   if (!parts_.writer->written()) return PlanRestart(id);
   const Entry& entry = tasks_.at(id);
   const VolumeStores stores = VolumeStoresOf(parts_.executors);
@@ -118,7 +118,8 @@ void Worker::Restart(const std::string& id) {
                      {"service", task.service_annotations().name()},
                      {"attempt", count},
                      {"reason", restarts.reason}});
-  // The managers never move a task to an earlier state, so they must not learn that it exited.
+  // Drop the unsent report of the task's exit. The managers never move a task back to an earlier
+  // state, so they must not learn of that exit.
   parts_.forget(id);
   // End the old runner under a key with a suffix, because the new runner takes over the task's ID.
   EndRunner(id + "." + count, std::exchange(entry.runner, nullptr), false);

@@ -136,7 +136,8 @@ class LocalVolumesTest : public testing::Test {
     task.set_slot(slot);
     return task;
   }
-  // `name` has the form "STACK_SERVICE". The image is named after it, unless `image` is given.
+  // Returns a writer of the volume "db" that may share a database only within its stack. `name` has
+  // the form "STACK_SERVICE". The image is named after it, unless `image` is given.
   static pb::Task StrictWriter(const std::string& name, const std::string& image = "") {
     pb::Task task = Writer(name, name);
     task.mutable_spec()->mutable_container()->set_image(image.empty() ? name : image);
@@ -162,6 +163,7 @@ class LocalVolumesTest : public testing::Test {
     rig.sim.RunFor(2s);
     return rig.manager.Newest(id);
   }
+  // Tells the agent that the cluster has defaults 3.
   void UseDefaultsVersion3() {
     pb::SessionMessage message;
     message.set_session_id("session-1");

@@ -55,9 +55,9 @@ TEST_F(AgentNetworksTest, NetworksGetTheNodeAndKeysAndAppearInTheDescription) {
   rig_.Start();
   const auto& plugins = rig_.manager.session_requests.at(0).description().engine().plugins();
   ASSERT_EQ(plugins.size(), 2);
-  EXPECT_EQ(plugins[1].name(), "fake") << "it comes after the executor's plugins";
+  EXPECT_EQ(plugins[1].name(), "fake") << "the network plugin follows the executor's plugins";
   ASSERT_EQ(networks_.nodes().size(), 2u);
-  EXPECT_EQ(networks_.nodes()[0].id(), "n1") << "before any manager has answered";
+  EXPECT_EQ(networks_.nodes()[0].id(), "n1") << "the networks get the node ID before any session";
   EXPECT_EQ(networks_.nodes()[1].spec().annotations().name(), "here");
   EXPECT_THAT(networks_.managers(), ElementsAre("10.0.0.1:4242"));
   ASSERT_EQ(networks_.keys().size(), 1u);
@@ -72,7 +72,7 @@ TEST_F(AgentNetworksTest, AnAttachmentGoesToTheObserverAndKeepsItsContainerConne
   rig_.Assign({attachment});
   EXPECT_THAT(observer_.calls, ElementsAre("started", "task a"));
   EXPECT_THAT(networks_.calls(), ElementsAre("retain c1"));
-  EXPECT_THAT(CallsOf("a"), IsEmpty()) << "no executor sees it";
+  EXPECT_THAT(CallsOf("a"), IsEmpty()) << "no executor gets an attachment task";
 
   observer_.calls.clear();
   rig_.Stop();

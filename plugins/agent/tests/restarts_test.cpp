@@ -115,6 +115,7 @@ TEST_F(LocalRestartTest, DoesNotRestartATaskBesideItsSuccessor) {
   EXPECT_FALSE(RunsAfterCrash());
 }
 
+// A clone is a second machine with the same node ID, such as a copied virtual machine.
 TEST_F(LocalRestartTest, ARefusedCloneRunsNothing) {
   LoseManager({web});
   rig.manager.refuse = Status(Code::kAlreadyExists, "a clone", Cause::kClonedNode);

@@ -1,4 +1,5 @@
-// A slot has one running task on a node. All tasks here are those of web.1.
+// Tests that a task starts only after its slot's earlier task has ended on the node. Unless a test
+// says otherwise, the tasks belong to the slot web.1.
 #include <gmock/gmock.h>
 
 #include "rig.h"
@@ -8,7 +9,7 @@ namespace {
 
 class SlotOrderTest : public testing::Test {
  protected:
-  // The new task comes first in every message, and in the task file.
+  // The new task comes first in every message, and in the agent's file of tasks.
   SlotOrderTest() {
     rig.Start();
     rig.Assign({MakeTask("new", pb::READY), MakeTask("old")});

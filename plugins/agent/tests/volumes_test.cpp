@@ -202,7 +202,7 @@ TEST_F(AgentVolumesTest, ARestartChangesNothing) {
   rig_.manager.Send(all);
   rig_.sequence = 1;
   rig_.sim.Settle();
-  EXPECT_TRUE(IsMounted()) << "its task runs";
+  EXPECT_TRUE(IsMounted()) << "the volume stays while its task runs";
   EXPECT_EQ(TaskOf("t").running, "wait");
   TaskOf("t").End(StepResult::Ok());
   rig_.sim.Settle();

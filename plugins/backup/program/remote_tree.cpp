@@ -98,7 +98,8 @@ void RemoteTree::AddToStoredList(std::size_t list_folder, ListedFile file) {
   auto& [piece, bytes] = *pieces_.rbegin();
   Encode(file, &bytes);
   nodes_[piece].file.size = std::ssize(bytes);
-  // Many folders may have entries with the same few names, so the time is hashed too.
+  // The hash of a file's name decides whether the piece ends here. The modification time is hashed
+  // too, because many folders may have entries with the same few names.
   piece_is_full_ =
       base::Crc32c(file.name, static_cast<std::uint32_t>(file.nanos)) % kFilesInPiece == 0;
 }
@@ -150,7 +151,8 @@ void RemoteTree::Fetch(BlockKey first) {
   const auto has_room = [&] { return bytes < kBatchBytes && request.size() < kRequestBytes; };
   const auto add = [&](std::size_t node, std::int64_t number) {
     const ListedFile& file = nodes_[node].file;
-    // The pieces of the stored list lie between the volume's files.
+    // Skip the pieces of the stored list. Their nodes lie between those of the volume's files, but
+    // their contents are already here.
     if (pieces_.contains(node)) return;
     for (; number * kBlockBytes < file.size && has_room(); ++number) {
       if (!blocks_.try_emplace({node, number}).second) continue;

@@ -1,7 +1,8 @@
 // swarm-backup stands between swarmd and restic for the backups that are made file by file.
 //
 //   save or draft MOUNT_POINT NAME COMMAND...
-//       runs the command in MOUNT_POINT/NAME, where it sees the files of a volume of any node
+//       runs the command in MOUNT_POINT/NAME, where it sees the files of a volume of any node.
+//       With `draft`, restic may skip files that have changed since they were listed
 //   archive or extract SNAPSHOT PART RESTIC...
 //       prints a tar archive of the snapshot's volume, or only of the path PART if that is not
 //       empty. If PART is a regular file, `extract` prints its content instead
@@ -26,8 +27,9 @@ namespace {
 // The PIDs of the restic children, for the signal handler. A restore runs two.
 std::array<volatile pid_t, 2> restics{};
 
-// restic removes its lock after SIGINT. Its FUSE reads are not answered meanwhile, not even with an
-// error, because it would skip each unreadable file and store the rest as a snapshot.
+// Stops the restic children with SIGINT, after which restic removes its lock, and exits. restic's
+// FUSE reads are not answered meanwhile, not even with an error, because it would skip each
+// unreadable file and store the rest as a snapshot.
 [[noreturn]] void EndRestics(int /*signal*/) {
   constexpr timespec kTick = {.tv_sec = 0, .tv_nsec = 20'000'000};
   for (const pid_t restic : restics) {

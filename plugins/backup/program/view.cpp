@@ -29,8 +29,9 @@ constexpr double kCacheSeconds = 1e6;
 struct View {
   RemoteTree tree;
   bool is_draft;
-  // restic reads a file again if its ctime differs from that in the last backup. An unsettled file,
-  // which may still have been changing, gets this ctime, which no other backup has.
+  // restic reads a file again if its ctime differs from that in the last backup. A file is
+  // "unsettled" if it could change again without getting a new ctime. Such a file is shown with
+  // this ctime, which no other backup has.
   std::int64_t unsettled_ctime =
       std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count();
 };
@@ -207,7 +208,8 @@ int RunInView(const std::string& mount_point, const std::string& name, bool is_d
     if (poll(&events, 1, 20) == 0 && HasEnded(restic)) break;
   }
   const int code = AwaitRestic(restic);
-  // Exit code 3 means that restic has skipped files, which is acceptable in a draft.
+  // Exit code 3 means that restic has skipped files, which is acceptable in a draft (a preliminary
+  // backup).
   _exit(is_draft && code == 3 ? 0 : code);
 }
 

@@ -103,7 +103,8 @@ Result<History> VisibleBackups(Job& job, const Repository& repository) {
   const ViewPtr view = job.Read();
   for (Backup& backup : all) backup.set_stack(StackWithRights(*view, backup));
   std::erase_if(all, [&job](const Backup& backup) { return !job.caller().Sees(backup.stack()); });
-  // Clear the part count, because the client may not see the other parts of a set.
+  // Clear `parts`, the number of backups that were made together. The client may not see all of
+  // them, and the visible ones would then count as incomplete.
   for (Backup& backup : all) backup.clear_parts();
   return all;
 }

@@ -12,24 +12,27 @@ struct Restoration {
   api::LocalVolume target;  // only its name, node and stack are used
 };
 
-// Returns the stack whose deployers may read the backup now.
+// Returns the stack whose deployers (users with rights to only some stacks) may read the backup
+// now.
 std::string StackWithRights(const Reader& store, const Backup& backup);
 // Returns the complete backups that the job's client may see, including those of other clusters.
 Result<History> VisibleBackups(Job& job, const Repository& repository);
 
-// Returns whether the backup is of an origin of `copy`: a volume from which `swarmctl volume copy`
-// filled it. Backups made after that copying do not count.
+// An "origin" of a volume is another volume from which `swarmctl volume copy` filled it. Returns
+// whether the backup is of an origin of `copy`, and was made before that command ran.
 bool IsOfOrigin(const Backup& backup, const api::LocalVolume& copy);
-// Pairs the item with its newest backup, or else with the newest backup of its origins.
+// Pairs the volume of `item` with its newest backup in `good`, or else with the newest backup of
+// its origins.
 Result<Restoration> RestorationOf(const History& good, const Item& item);
-// Fails if the backup is a dump. The error explains how to use a dump.
+// Fails if the backup is a dump: the output of a service's command, saved in place of files. The
+// error explains how to use a dump.
 Status CheckHasFiles(const Restoration& restoration);
 // Returns a warning if the backup is empty although an earlier backup has data, and otherwise "".
 std::string EmptinessWarning(const History& good, const Restoration& restoration);
 
 // Returns the backups that the request selects, each with its target. `leaves_volume` means that
 // the files are not written back to the volume, so the volume's own access checks will not run.
-// Only an admin may then read the backup of a slot's volume.
+// Only an admin may then read the backup of a slot's anonymous volume.
 Result<std::vector<Restoration>> ChooseBackups(Job& job, const api::BackupSettings& settings,
                                                const api::BackupRequest& request,
                                                bool leaves_volume);

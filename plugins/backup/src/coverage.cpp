@@ -211,8 +211,8 @@ bool MayBeDumped(const Item& item) {
 // database. If no volume qualifies, the dump is saved in addition to the files.
 void ChooseDumps(Items* all) {
   std::map<std::pair<ServicePtr, std::string>, std::vector<Item*>> written;
-  std::map<std::pair<ServicePtr, std::string>, int>
-      counts;  // includes the volumes with other writers
+  // How many volumes each service writes on each node, including those that others write too.
+  std::map<std::pair<ServicePtr, std::string>, int> counts;
   for (Item& item : *all) {
     for (const auto& [name, service] : item.writers) ++counts[{service, item.copy.node_id()}];
     if (MayBeDumped(item))
@@ -243,8 +243,8 @@ void ChooseDumps(Items* all) {
 }
 
 // Returns the specs whose labels decide the item's policy: those of its writers, or else those of
-// its readers. The volume's own stack is always included, so that another stack can only ask for
-// more backups.
+// its readers. The policy of the volume's own stack always counts too, so another stack can ask for
+// more backups but not for fewer.
 std::vector<pb::ServiceSpec> PolicySpecsOf(const Reader& store, const Item& item) {
   const auto is_own = [&item](const auto& user) {
     return StackOf(*user.second) == item.copy.stack();

@@ -15,12 +15,14 @@ namespace swarm::backup {
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
 inline constexpr const char* kStateName = "(cluster)";
-// This prefix and an ID name the scratch volumes and services of a verification.
+// This prefix and an ID name the temporary ("scratch") volumes and services with which a backup is
+// verified.
 inline constexpr std::string_view kScratchPrefix = "swarm-verify-";
 bool IsScratch(const std::string& name);
 
-// One thing to back up: a copy of a volume, a folder, a dump that is saved in addition to the
-// volumes, or the cluster's state. A mount that no node has reported is an item without a node.
+// One thing to back up: a volume or folder on one node (a "copy"), the cluster's state, or a dump
+// that is saved in addition to the volumes. A dump is the output of the command in a service's
+// label swarm.backup.dump. A mount that no node has reported is an item without a node.
 struct Item {
   const std::string& name() const { return copy.volume().name(); }
   bool is_state() const { return name() == kStateName; }
@@ -49,7 +51,7 @@ using Items = std::vector<Item>;
 
 // Returns all items. The cluster's state comes last.
 Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallTime now);
-// Returns the covered items, in groups that are saved at one instant.
+// Returns the items that are backed up, in groups that are saved at one instant.
 std::vector<Items> GroupsOf(const Items& items);
 // Returns whether `mount` refers to the item.
 bool Mounts(const pb::Mount& mount, const Item& item);

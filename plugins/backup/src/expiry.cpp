@@ -39,7 +39,8 @@ History NamedBy(const History& all, const api::BackupRequest& request) {
            !(fits(request.node(), backup.node_id()) || request.node() == backup.hostname());
   });
   for (Backup& backup : named) backup.clear_parts();
-  // Include the drafts, which also hold the volume's files.
+  // Include the drafts (preliminary backups, see save_volumes.cpp), which also hold the volume's
+  // files.
   for (const Backup& draft : all) {
     if (draft.kind() == Backup::DRAFT &&
         std::ranges::count(named, draft.draft_of(), &Backup::name) > 0)
@@ -48,8 +49,9 @@ History NamedBy(const History& all, const api::BackupRequest& request) {
   return named;
 }
 
-// Removes the tag `parts` from the remaining backups of each set that loses a backup. Otherwise
-// their set would count as incomplete.
+// Backups that were made together form a set, and the restic tag `parts` gives its size. Removes
+// that tag from the remaining backups of each set that loses a backup. Otherwise the set would
+// count as incomplete.
 Status DetachCompanions(const Repository& repository, const History& all, const History& gone) {
   std::map<std::uint32_t, std::vector<std::string>> by_parts;
   for (const Backup& backup : CompleteBackups(all)) {

@@ -5,7 +5,8 @@
 
 namespace swarm::backup {
 
-// Removes the expired backups, and the statuses of volumes that are gone.
+// Removes the expired backups, and the stored backup statuses of volumes that are gone. `state` is
+// the item for the cluster's state, whose status records the outcome.
 Status RemoveExpired(Job& job, const Repository& repository, const api::BackupSettings& settings,
                      const Item& state);
 Status ForgetBackups(Job& job, const api::ForgetBackupsRequest& request);

@@ -11,8 +11,9 @@ namespace swarm::backup {
 Status CheckIsWriter(Job& job, const api::BackupSettings& settings, const History& all);
 // Runs CheckIsWriter for a new leader, whose cluster may have been replaced while it was down.
 Status CheckGeneration(Job& job);
-// Makes this cluster the writer. Backups that the generation in `settings` made after `until_ms`
-// then count as another cluster's. The caller stores the changed settings.
+// Makes this cluster the writer. The new generation continues the one in `settings` up to the time
+// `until_ms`. Later backups of that older generation count as another cluster's. The caller stores
+// the changed settings.
 Status BeginGeneration(Job& job, std::int64_t until_ms, api::BackupSettings* settings);
 
 inline constexpr const char* kSupersededText =

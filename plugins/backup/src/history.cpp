@@ -53,8 +53,9 @@ void AddKept(const Series& series, const std::vector<std::int64_t>& later, const
   }
 }
 
-// Returns the instants at which the schedules of `last` would have made backups during the time
-// that `successors` covers. Omitting instants is safe: it only keeps more backups.
+// `last` is the last backup of an earlier policy, and `successors` are the backups after it.
+// Returns the instants at which the schedules of `last` would have made backups between the first
+// and the last successor. Omitting instants is safe: it only keeps more backups.
 std::vector<std::int64_t> ContinuationOf(const Backup& last, const Series& successors,
                                          const cron::Zone& zone) {
   if (successors.empty()) return {};
@@ -244,7 +245,8 @@ std::vector<std::string> Expired(const History& all, const cron::Zone& zone) {
     if (backup.kind() == Backup::GENERATION || (backup.of_other_cluster() && !is_draft) ||
         kept.contains(SetOf(backup)))
       return true;
-    // Keep a draft or a part of an incomplete set until the volume has a newer good backup.
+    // Keep a draft (a preliminary backup, see save_volumes.cpp) or a part of an incomplete set
+    // until the volume has a newer good backup.
     const Backup* newest = NewestOf(good, is_draft ? backup.draft_of() : backup.name(),
                                     backup.node_id(), backup.only_copy());
     return newest == nullptr || newest->instant_ms() <= backup.instant_ms();

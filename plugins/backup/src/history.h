@@ -42,8 +42,9 @@ inline const std::string& LastingIdOf(const Backup& backup) {
 }
 
 std::uint32_t NewestGeneration(const History& all);
-// Sets `of_other_cluster` in the backups that are not in the history of the cluster with this
-// generation.
+// Each cluster that takes the repository over has a new generation number (generations.h). Sets
+// `of_other_cluster` in the backups that the cluster with this `generation` has neither made nor
+// inherited.
 void MarkOtherClusters(std::uint32_t generation, History* all);
 
 // Returns the backups whose sets are complete, including those of other clusters.
@@ -51,8 +52,9 @@ History CompleteBackups(History all);
 // Returns this cluster's complete backups, up to the second `until` unless that is zero.
 History GoodBackups(History all, const google::protobuf::Timestamp& until = {});
 bool HasDataOf(const Backup& backup, const std::string& name);
-// Returns the newest backup of a volume's copy, or null. With `only_copy`, a backup from another
-// node qualifies if the volume had only one copy then too.
+// Returns the newest backup of the volume on that node, or null. `only_copy` says that no other
+// node has such a volume. A backup from another node then qualifies if the volume was unique at
+// that time too.
 const Backup* NewestOf(const History& good, const std::string& name, const std::string& node_id,
                        bool only_copy);
 // Returns the IDs of the backups to remove. Each backup stays for as long as its own `keep` and

@@ -68,7 +68,8 @@ Status WriteOciLayout(Job& job, const std::string& digest, const Sink& sink) {
   return sink(std::string(2 * kTarBlock, '\0'));
 }
 
-// A backup of an image is made only once, so it must have all platforms.
+// Fails unless this node has all platforms of the image. An image is backed up only once, so a
+// missing platform would never be added.
 Status CheckWholeCopy(Job& job, const api::Image& image) {
   const auto is_whole = [&image](const images::ImageInfo& own) {
     return own.digest == image.digest() && std::ssize(own.platforms) >= image.platforms_size();
@@ -104,7 +105,8 @@ Result<std::map<std::string, api::Image>> NeededImages(Job& job) {
                                                : image.digest() == wanted->digest ||
                                                      image.manifest() == wanted->digest;
       if (fits && image.loaded() && !image.name().empty()) {
-        // A worker lists a tag's earlier image until it starts another task with that tag.
+        // Take the newest image of the tag: a worker still lists the earlier image until it starts
+        // another task with that tag.
         api::Image& chosen = needed.try_emplace(image.name(), image).first->second;
         if (ToWallTime(image.named_at()) > ToWallTime(chosen.named_at())) chosen = image;
       }

@@ -1,5 +1,6 @@
-// The context of one job on the repository. A job runs on its own thread, so its steps are plain
-// sequential code. Every wait ends when the job is cancelled or the node loses leadership.
+// The context of one job: an operation on the backup repository, such as a backup or a restore. It
+// has nothing to do with a service in job mode. A job runs on its own thread, so its steps are
+// plain sequential code. Every wait ends when the job is cancelled or the node loses leadership.
 // Threading: [blocking] unless a function says otherwise.
 #pragma once
 
@@ -26,7 +27,7 @@ struct JobContext {
   std::string cache_folder;
   std::string program;  // the path of swarm-backup, or empty
   std::atomic<bool> stopping = false;
-  // Held by a job that writes to the repository, or has scratch volumes.
+  // Held by a job that writes to the repository, or has temporary volumes for a verification.
   std::mutex writing{};
   // Shared by jobs that read backups, because a prune moves their data.
   std::shared_mutex reading{};

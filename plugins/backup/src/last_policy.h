@@ -14,8 +14,8 @@ std::shared_ptr<const pb::Service> FormerUserIn(const Event& event);
 // Returns whether KeepLastPolicy may have anything to write.
 bool ChangesLastPolicies(const Reader& store, const pb::Service& removed);
 Status KeepLastPolicy(Transaction& tx, const pb::Service& removed);
-// Returns a spec with only the retained labels. It has no labels if the cluster's default policy
-// applies to the volume.
+// Returns a spec with only the labels that KeepLastPolicy stored for the volume. It has no labels
+// if the cluster's default policy applies to the volume.
 pb::ServiceSpec LastPolicyOf(const Reader& store, const std::string& volume);
 
 }  // namespace swarm::backup

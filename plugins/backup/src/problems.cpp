@@ -114,8 +114,8 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
   for (const auto& [stack, faults] : overdue)
     add(stack, ProblemKey("backup", stack, "overdue"), "has no recent backup", "has recent backups",
         faults, "run");
-  // Use the key of overdue backups, or webhooks would get a recovery when the backup becomes
-  // overdue.
+  // A failed backup gets the same problem key as an overdue one. Otherwise webhooks would be told
+  // that the failure is resolved at the moment when the backup becomes overdue.
   for (const auto& [stack, faults] : failed) {
     if (!overdue.contains(stack))
       add(stack, ProblemKey("backup", stack, "overdue"), "has a failed backup",

@@ -1,8 +1,9 @@
 // The protocol between swarmd and its helper swarm-backup, which is called "the program" here.
 //
-// For a backup, the program reads the list of volumes/file_list.h from its input. Whenever restic
-// needs contents, it prints a line with kBlockRequest and a request in base64, and reads the node's
-// answer from its input. Its other lines are empty keepalives, or come from restic.
+// For a backup, the program reads the list of a volume's files (see volumes/file_list.h) from its
+// input. Whenever restic needs contents, it prints a line with kBlockRequest and a request in
+// base64, and reads the node's answer from its input. Its other lines are empty keepalives, or come
+// from restic.
 #pragma once
 
 #include <string_view>

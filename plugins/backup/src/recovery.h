@@ -1,4 +1,5 @@
-// The steps of `swarmctl init --from`. Threading: [blocking].
+// The steps of `swarmctl init --from`, which recovers a lost cluster from its backup repository.
+// Threading: [blocking].
 #pragma once
 
 #include "backup/backup_file.h"

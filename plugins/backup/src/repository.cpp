@@ -143,8 +143,9 @@ Result<Backup> Repository::SaveFiles(Backup backup, const Backup* parent,
       .input = files.list,
       .through_program = {is_draft ? "draft" : "save", mount_point, name},
       .answer = files.blocks};
-  // Without this feature, restic would store each folder again, because the view's device number
-  // varies. Other releases of restic may reject the feature's name.
+  // Turn on restic's feature device-id-for-hardlinks. Without it, restic would store each folder
+  // again, because the device number of swarm-backup's FUSE mount varies. Other releases of restic
+  // may reject the feature's name.
   std::string version;
   SWARM_RETURN_IF_ERROR(restic_.Run({{"version"}, nullptr, AppendTo(&version)}));
   if (version.starts_with("restic 0.17.") || version.starts_with("restic 0.18."))

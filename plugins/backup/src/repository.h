@@ -32,8 +32,8 @@ class Repository {
   Status Open() const;
   Status Create() const;
   Status TryToWrite() const;
-  // Lists all backups, including drafts and those of incomplete sets or other generations. Leaves
-  // out the snapshots that other programs have made.
+  // Lists all backups, including preliminary ones (drafts), those of incomplete sets (history.h),
+  // and those of other generations. Leaves out the snapshots that other programs have made.
   Result<History> List() const;
   // Saves `content` as a single file. `content` may be called twice. Returns the backup with its
   // ID.

@@ -104,7 +104,8 @@ void RepositoryService::OnCommit(const Commit& commit) {
   }
 }
 
-// A deployer cancels only the jobs that deployers have requested for its stack.
+// An empty `stack` means all jobs. A caller who is not an admin cannot cancel the jobs of admins or
+// of the schedule.
 void RepositoryService::CancelJobs(const ServerStreamPtr& client, const std::string& stack) {
   const bool is_admin = Job(shared_, client).is_admin();
   int count = 0;

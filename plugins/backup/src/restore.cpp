@@ -28,8 +28,8 @@ std::vector<std::string> ReplacedEntries() { return {"certificates", "raft"}; }
 // other managers. The backup's content is not compared, since a nightly backup replaces it.
 std::string MarkerPath(const std::string& state_dir) { return state_dir + "/restored-backup"; }
 
-// This file holds the ID that a restore has given to a new machine. With it, the machine can again
-// restore a backup that does not contain this ID.
+// This file holds the ID that a restore has given to a new machine. It lets the machine keep that
+// ID when it later restores a backup that does not contain the ID.
 std::string NewNodePath(const std::string& state_dir) { return state_dir + "/restored-node"; }
 
 Status Unsupported(std::string_view section) {
@@ -59,8 +59,8 @@ Status BackupRestorer::Restore(const RestoreRequest& request) noexcept {
   const Result<std::string> restored = ReadFile(files_, marker);
   const bool member =
       files_.Exists(state_dir + "/certificates") || files_.Exists(state_dir + "/raft");
-  // The marker stays if the node has left the cluster, because a later start may still have the
-  // option.
+  // The marker stays if the node has left the cluster, because a later start may still have
+  // --restore.
   if (request.file.empty()) return restored.ok() && member ? files_.Remove(marker) : Status::Ok();
 
   if (restored.ok() && *restored == request.file) {
@@ -144,8 +144,8 @@ Status BackupRestorer::CheckNotInUse(const std::string& folder) {
   return {};
 }
 
-// Returns the node IDs that this machine may have. Without a certificate it takes the first ID,
-// which is that of `former` if given, or else a new ID.
+// Returns the node IDs that this machine may have after the restore. A machine without a
+// certificate takes the first ID: that of `former`, or a new ID if `former` is null.
 std::vector<std::string> BackupRestorer::CandidateNodeIds(const pb::StoreSnapshot& objects,
                                                           const pb::Node* former,
                                                           const std::string& state_dir) {

@@ -9,8 +9,8 @@ namespace swarm::backup {
 // is not empty, only that file or folder is read, and the other files of an existing volume stay.
 Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<Restoration>& all,
                       bool as_caller, const std::string& part = "");
-// Runs RestoreVolumes for the job's client. If the client has disconnected, a failure is reported
-// as a problem.
+// Runs RestoreVolumes for the job's client. If the client has disconnected, a failure is stored, so
+// that it appears among the cluster's problems.
 Status RestoreAndReport(Job& job, const Repository& repository, std::vector<Restoration> all,
                         const std::string& part);
 

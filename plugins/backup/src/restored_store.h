@@ -30,7 +30,7 @@ void RecordRestore(const swarmd::v1::BackupHeader& header, WallTime now,
                    pb::StoreSnapshot* objects);
 
 // Marks all nodes but the node with the ID `own` as lost, suspends backups and scheduled jobs until
-// `swarmctl backup resume`, and stores the repository access of `fetched`.
+// `swarmctl backup resume`, and stores the repository's address and credentials from `fetched`.
 void RecordRecovery(const FetchedState& fetched, const std::string& own,
                     const swarmd::v1::BackupHeader& header, WallTime now,
                     pb::StoreSnapshot* objects);

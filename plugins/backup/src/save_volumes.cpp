@@ -1,7 +1,8 @@
 // The node lists the files while the writers are paused, and copies the files that have changed
 // since the last backup. restic reads only those copies, through the helper swarm-backup. If there
 // is no last backup, or the node lacks the space for the changes, a "draft" is saved first. That is
-// a backup without a pause, which may be inconsistent but serves as the last backup.
+// a backup without a pause, which may be inconsistent but leaves few changes for the real backup to
+// copy.
 #include "save_volumes.h"
 
 #include <algorithm>
@@ -148,7 +149,8 @@ class VolumeSaver {
       backup.set_parts(static_cast<std::uint32_t>(group_.size()));
       backup.set_pause_ms(snapshot.pause_ms);
       if (form != Form::kArchive) backup.MergeFrom(snapshot.indexes[saved.size()]);
-      // A user who searches for the volume's name with restic must not find a draft.
+      // Move the volume's name to `draft_of`, so that a user who searches for that name with restic
+      // finds no draft.
       if (form == Form::kDraft) {
         backup.set_kind(Backup::DRAFT);
         std::swap(*backup.mutable_name(), *backup.mutable_draft_of());
@@ -200,8 +202,9 @@ class VolumeSaver {
   std::map<std::string, std::uint64_t> added_bytes_;
 };
 
-// Sets or clears `last_full` in the item's status. A volume that has become empty stays a problem
-// until it has files again, or the user accepts it.
+// Sets or clears `last_full` in the item's status, which names the last backup with files of a
+// volume that is empty now. A volume that has become empty stays a problem until it has files
+// again, or the user accepts it.
 Status NoteEmptiness(Job& job, const Item& item, const Backup& saved, const Backup* before) {
   const bool was_full = before != nullptr && before->file_bytes() > 0;
   if (saved.file_bytes() > 0 ? !item.status.has_last_full() : !was_full) return Status::Ok();

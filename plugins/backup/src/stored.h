@@ -39,6 +39,7 @@ inline Result<api::BackupSettings> SettingsOf(const Reader& store) {
                 "backups are not enabled\nhint: an admin runs `swarmctl backup enable REPOSITORY`");
 }
 
+// A cluster is on standby from its recovery from a backup until `swarmctl backup resume`.
 inline Status CheckNotOnStandby(const Reader& store) {
   if (!kit::IsOnStandby(store)) return Status::Ok();
   return {Code::kFailedPrecondition,

@@ -209,7 +209,7 @@ Status RemoveScratch(Job& job) {
         status = removed.status();
     }
     if (status.ok() || attempts == 15) return status;
-    // The check's task has not exited yet.
+    // Retry, because the check's task may still be using the volume.
     SWARM_RETURN_IF_ERROR(job.Sleep(std::chrono::seconds(1)));
   }
 }

@@ -1,5 +1,6 @@
-// Verifies the newest backups: restores them into scratch volumes, and runs the services' checks
-// there. Threading: [blocking].
+// Verifies the newest backups: restores them into temporary ("scratch") volumes, and runs the
+// commands in the services' label swarm.backup.check on those volumes.
+// Threading: [blocking].
 #pragma once
 
 #include "job.h"

@@ -32,7 +32,8 @@ registry::ClientOptions ClientOptionsOf(const Options& options, ComponentContext
   registry::ClientOptions out =
       registry::WithNodeSettings(options.client, options.node,
                                  [&context](auto done) { return context.Bind(std::move(done)); });
-  // A mirror's outdated tag would downgrade services whenever the registry is unreachable.
+  // Use no fallback mirrors: a mirror's outdated tag would downgrade services whenever the registry
+  // is unreachable.
   out.fallback_mirrors.clear();
   return out;
 }

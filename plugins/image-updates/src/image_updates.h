@@ -18,9 +18,9 @@ namespace swarm::image_updates {
 // Threading: [loop].
 class ImageUpdates final : public ComponentLogic {
  public:
-  // `switched` is true if the cluster has just moved to a version of its defaults that enables this
-  // plugin, so the services' labels were ignored until now. The digests that the tags have at that
-  // moment are not rolled out.
+  // `switched` is true if the cluster has just changed to newer defaults that enable this plugin,
+  // so the services' labels were ignored until now. The digests that the tags have at that moment
+  // are not rolled out.
   ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
                std::unique_ptr<http::Transport> transport, automation::Author author = {},
                bool switched = false);
@@ -66,8 +66,8 @@ class ImageUpdates final : public ComponentLogic {
   registry::Client client_;
   std::map<Image, Watched> images_;
   std::map<std::string, Image> followed_;  // by service
-  std::map<std::string, RaisedFault>
-      unreachable_registries_;                    // registries whose last request got no answer
+  // The registries whose last request got no answer.
+  std::map<std::string, RaisedFault> unreachable_registries_;
   std::map<std::string, Status> rollout_errors_;  // by service: why its last rollout failed
   // Services that skip the current digest, but whose kTriedLabel is not written yet.
   std::set<std::string> skipped_;

@@ -66,6 +66,7 @@ class TagTable final : public http::Transport {
 
 class ImageUpdatesTest : public testing::Test {
  protected:
+  // `switched` means that the cluster has just changed to newer defaults that enable the plugin.
   void Start(Options options = {}, bool switched = false) {
     options.interval = 5min;
     world_.context().log = Logger(std::make_shared<spdlog::logger>(
@@ -353,7 +354,8 @@ TEST_F(ImageUpdatesTest, TheNextLeaderGoesOn) {
   world_.Stop();
   tags_.digests["app/manifests/v1"] = Digest('b');
   world_.sim().RunFor(20min);
-  EXPECT_EQ(ImageOf("web"), "h.example/app:v1@" + Digest('a')) << "nobody leads";
+  EXPECT_EQ(ImageOf("web"), "h.example/app:v1@" + Digest('a'))
+      << "nothing is updated without a leader";
   Start();
   EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('b')));
   world_.RemoveService("web");

@@ -213,7 +213,8 @@ class CacheService final : public ComponentLogic {
   }
 
   void OrderKeep(const std::string& manager) {
-    // On its first Keep order, a manager deletes the copies that the order does not name.
+    // A Keep order lists the images that a manager must keep. On the session's first such order,
+    // the manager deletes all other copies, so wait until it has reported what it has.
     if (!directory_.HasReported(manager)) return;
     if (restore_ && managers_awaiting_keep_.contains(manager)) {
       if (RecoverImages(manager)) return;
@@ -256,7 +257,8 @@ class CacheService final : public ComponentLogic {
     OrderPulls(node);
   }
 
-  // A worker is not trusted to say what a tag means, so managers pull from the registry too.
+  // Orders the managers to pull the images of the node's tasks from the registry too, because a
+  // worker is not trusted to say what a tag means.
   void OrderPulls(const std::string& node) {
     if (directory_.ImagesOf(node).empty()) return;
     const SteadyTime now = context_.SteadyNow();
@@ -348,9 +350,9 @@ class CacheService final : public ComponentLogic {
     reply(Payload::Of(std::move(response)));
   }
 
-  // Prefers the leader's own node, which needs no hop, and then the other managers, which are more
-  // trusted. The choice of workers differs per task, so that one worker with damaged blobs does not
-  // fail all tasks.
+  // Adds the nodes from which a blob may be read. Prefers the leader's own node, which needs no
+  // hop, and then the other managers, which are more trusted. The choice of workers differs per
+  // task, so that one worker with damaged blobs does not fail all tasks.
   void AddSources(std::string_view key, const std::string& name, const std::string& caller,
                   const std::string& task_id, std::deque<Relay::Source>* sources) const {
     const NodeIds& holders = directory_.Holders(key);
@@ -583,12 +585,12 @@ class CacheService final : public ComponentLogic {
 
   ComponentContext& context_;
   const std::string self_;
-  bool forced_;  // whether this manager had a forced start that is not yet recorded in the store
+  bool forced_;  // a start with --force-new-cluster is not yet recorded in the store
   const SteadyTime started_;
   std::optional<backup::RestoreRecord> restore_;
   NodeIds managers_awaiting_keep_;  // managers whose session has had no Keep order yet
-  NodeIds recovering_;              // newcomers whose images are being added to the catalog
-  NodeIds not_recovered_;           // newcomers whose recovery has failed
+  NodeIds recovering_;              // managers for which RecoverImages is writing to the catalog
+  NodeIds not_recovered_;           // managers for which that write has failed
   Catalog catalog_;
   Directory directory_;
   Relay relay_;

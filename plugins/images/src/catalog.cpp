@@ -77,6 +77,7 @@ Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,
     if (!record) continue;
     api::Image image;
     if (restore && (!Unpack(*record, &image) || ToWallTime(image.named_at()) <= restore->time)) {
+      // Leave an empty record as a tombstone.
       SWARM_RETURN_IF_ERROR(kLoadedImages.PutEmpty(tx, record->id()));
     } else {
       SWARM_RETURN_IF_ERROR(tx.Remove<pb::Resource>(record->id()));
@@ -94,7 +95,9 @@ bool IsLostByRestore(const Reader& reader, const api::Image& image,
   const auto record = reader.Get<pb::Resource>(RecordId(image.name()));
   if (!record) return true;
   api::Image known;
-  // A tombstone from the backup says nothing about what was loaded after it.
+  // An empty record is a tombstone: the name was removed. If the tombstone came with the backup,
+  // the image may have been loaded after the backup was made, and so counts as lost. A tombstone
+  // that was written after the restore is final.
   if (!Unpack(*record, &known)) return record->meta().version().index() <= restore->index;
   return known.digest() != image.digest() && ToWallTime(known.named_at()) < named_at;
 }

@@ -1,5 +1,6 @@
-// Maps the names of loaded images to images. Each entry is an object in the cluster's store, so it
-// survives leader changes and restarts, and only managers can write it.
+// The catalog of loaded images, which came from an archive rather than from a registry, by name.
+// Each entry is an object in the cluster's store, so it survives leader changes and restarts, and
+// only managers can write it.
 #pragma once
 
 #include <map>
@@ -27,8 +28,8 @@ Status AddToCatalog(Transaction& tx, api::Image image);
 // folder, so for images it counts as a restore.
 Status RecordForcedStart(Transaction& tx);
 std::optional<backup::RestoreRecord> LastRestoreOrForcedStart(const Reader& reader);
-// Removes names. A name from before the `restore` leaves a tombstone, so that no node brings it
-// back.
+// Removes names. A name from before the `restore` leaves a tombstone (an empty record). Otherwise
+// IsLostByRestore would bring the name back from a node that still has the image.
 Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,
                          const std::optional<backup::RestoreRecord>& restore);
 // Returns whether a node's image may be missing from the catalog only because it was loaded after

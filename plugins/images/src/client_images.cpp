@@ -13,7 +13,7 @@ namespace swarm::image_sharing {
 namespace {
 
 constexpr char kClientPrefix[] = "client-";
-// The store accepts no larger manifest or configuration.
+// The node's image store accepts no larger manifest or configuration.
 constexpr std::size_t kDocumentBytes = 4 << 20;
 
 }  // namespace
@@ -83,8 +83,8 @@ void ClientImages::Tag(images::ImageInfo image, std::string name,
 std::shared_ptr<void> ClientImages::Save(const images::ImageInfo& image, std::string tag,
                                          Function<void(Result<images::Archive>)> done) noexcept {
   const std::string lease = NewLease();
-  // The store finds a digest under any name. Use a name without a real registry, so that nothing is
-  // pulled if the image was just removed.
+  // The image store finds a digest under any name. Use a name without a real registry, so that
+  // nothing is pulled if the image was just removed.
   return WithLease(lease,
                    node_.exporter().Export({lease, "local.invalid/image@" + image.manifest, ""},
                                            std::move(tag), nullptr, std::move(done)));

@@ -18,7 +18,8 @@ class ClientImages final : public Provides<images::LocalImages> {
   static Result<std::unique_ptr<ClientImages>> Create(InstanceContext& context);
   explicit ClientImages(NodeImages& node) : node_(node) {}
 
-  // Releases the leases that clients have left in an earlier run.
+  // Releases the leases that clients have left in an earlier run of swarmd. A lease keeps an image
+  // from being removed.
   void Start(Function<void(Status)> done) noexcept override;
   void Stop(Function<void()> done) noexcept override { done(); }
 

@@ -13,7 +13,8 @@
 
 namespace swarm::image_sharing {
 
-// Returns the name of the lease on the copy of a loaded image.
+// Returns the name of the lease on the copy of a loaded image (one from an archive, not from a
+// registry). A lease keeps an image in the node's image store.
 std::string CopyLease(const std::string& name, const std::string& digest);
 // Returns whether the lease holds a copy, as opposed to a task's image.
 bool IsCopyLease(std::string_view lease);

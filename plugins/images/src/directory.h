@@ -1,5 +1,6 @@
-// The leader's sessions with the nodes, and the images that each node has. A new leader rebuilds
-// the directory from the nodes' reports.
+// The leader's sessions with the nodes, and the images that each node has. Nodes send "inventories"
+// (lists of their images), and the leader sends "orders" (requests such as to pull or remove an
+// image). A new leader rebuilds the directory from the inventories.
 #pragma once
 
 #include <cstdint>

@@ -6,7 +6,8 @@
 
 namespace swarm::image_sharing {
 
-// Chooses as the store does: a loaded image wins over a pulled image, and otherwise the newer wins.
+// Chooses between this node's image and the cluster's as the image store does: an image that was
+// loaded from an archive wins over a pulled image, and otherwise the newer wins.
 void Exporter::Find(images::ImageRequest request,
                     Function<void(Result<images::KnownImage>)> done) noexcept {
   uplink_.Find({request.task_id, request.image},

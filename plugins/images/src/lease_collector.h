@@ -1,5 +1,6 @@
-// Releases the leases of tasks that the cluster no longer has on this node. Executors release their
-// own leases, but may miss some after a crash, or when they are removed from the node.
+// A lease keeps a task's image from being removed. This class releases the leases of tasks that the
+// cluster no longer has on this node. Executors release their own leases, but may miss some after a
+// crash, or when an executor is removed from the node's configuration.
 #pragma once
 
 #include <chrono>

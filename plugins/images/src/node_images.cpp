@@ -21,7 +21,7 @@ Result<NodeImages*> FindNodeImages(InstanceContext& context) {
 }
 
 struct NodeImages::Parts {
-  // The parts that use the store, and so must be destroyed before it.
+  // The parts that use the image store, and so must be destroyed before it.
   struct Users {
     Users(Parts& parts, InstanceContext& host)
         : copies(parts.context, *parts.store, host.settings().GetBool("copy_pulled")),
@@ -85,9 +85,9 @@ Status NodeImages::Open() {
     raw->users->leases.Schedule();
   });
   SWARM_RETURN_IF_ERROR(parts->users->operators.Register(parts->users->handlers));
-  // Register a handler briefly: a service that has had a handler answers Unavailable instead of
-  // Unimplemented. A new leader whose unit has not started yet is then not mistaken for a leader
-  // without this plugin.
+  // Register a handler and drop it at once: an RPC service that has had a handler answers
+  // Unavailable instead of Unimplemented. A new leader whose unit has not started yet is then not
+  // mistaken for a leader without this plugin.
   SWARM_RETURN_IF_ERROR(
       Handlers(context_.router()).Add(kSessionMethod, MakeStreamHandler([](const ServerStreamPtr&) {
                                       })));

@@ -36,7 +36,8 @@ class NodeImages final : public Provides<images::Images> {
                               const std::string& manifest) noexcept override;
   void Release(std::string_view task_id) noexcept override;
 
-  // `done` runs when the earlier attachment is no longer used.
+  // Sets how the node reaches its cluster (see uplink.h). `done` runs when the earlier attachment
+  // is no longer used.
   void Attach(Attachment attachment, Function<void()> done);
   // [any] These accessors are valid between Start and Stop.
   Exporter& exporter();
@@ -75,7 +76,7 @@ class NodeArchives final : public Provides<images::Archives> {
   NodeImages& node_;
 };
 
-// Attaches the node while it is a worker.
+// Connects NodeImages to the managers while the node is a worker.
 class WorkerLink final : public Provides<WorkerDuty> {
  public:
   static Result<std::unique_ptr<WorkerLink>> Create(InstanceContext& context);
@@ -90,7 +91,7 @@ class WorkerLink final : public Provides<WorkerDuty> {
   NodeImages& node_;
 };
 
-// Attaches the node while it is a manager.
+// Connects NodeImages to the node's own manager while the node is a manager.
 class ManagerLink final : public Provides<void> {
  public:
   static Result<std::unique_ptr<ManagerLink>> Create(InstanceContext& context);

@@ -67,7 +67,8 @@ void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
       return context_.disk->Post(
           [this, order, done = std::move(done)]() mutable { done(ReadChunk(order->read())); });
     case api::ImageOrder::kKeep:
-      // Only the session's first Keep order removes names. Later removals come as Remove orders.
+      // A Keep order lists the images that a manager must keep for the cluster. Only the session's
+      // first Keep order removes names that it does not list. Later removals come as Remove orders.
       if (!std::exchange(has_received_keep_order_, true)) copies_.RemoveWithdrawn(order->keep());
       return copies_.Keep(order->keep());
     case api::ImageOrder::kPull:
@@ -123,8 +124,8 @@ Result<NodeSession::Reply> NodeSession::ReadChunk(const api::ImageOrder::Read& r
   return reply;
 }
 
-// Removal is forced despite leases, because the leader has checked that no service needs the
-// images.
+// Removes the images of the order from `index` on. Removal is forced even for leased images,
+// because the leader has checked that no service needs the images.
 void NodeSession::RemoveFrom(int index, std::shared_ptr<const api::ImageOrder> order, Reply reply,
                              Function<void(Result<Reply>)> done) {
   if (index == order->remove().images_size()) return done(std::move(reply));

@@ -1,4 +1,5 @@
-// A node's session with the leader: it reports the node's images and carries out orders.
+// A node's session with the leader: it reports the node's images, and carries out the leader's
+// orders, such as to pull or remove an image.
 #pragma once
 
 #include <cstdint>

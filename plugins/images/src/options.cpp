@@ -51,7 +51,7 @@ Result<images::StoreOptions> ReadOptions(const Settings& settings, const std::st
   const std::string& pull = settings.GetString("pull");
   if (pull == "missing") out.pull = images::PullPolicy::kMissing;
   if (pull == "never") out.pull = images::PullPolicy::kNever;
-  // The other settings for registries reach the store through NodeRegistries.
+  // The other settings for registries reach the image store through NodeRegistries.
   SWARM_ASSIGN_OR_RETURN(const auto registries, ReadRegistryOptions(settings));
   out.mirrors = registries.mirrors;
   out.platform = settings.GetString("platform");

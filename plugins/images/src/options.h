@@ -1,4 +1,4 @@
-// Converts the plugin's settings into options for the store and for registry clients.
+// Converts the plugin's settings into options for the node's image store and for registry clients.
 #pragma once
 
 #include <string>

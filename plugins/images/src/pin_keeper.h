@@ -1,5 +1,6 @@
 // Decides at the leader which image a task runs if its service names a tag. The first answer is
-// stored, so that all replicas and all their restarts run the same image.
+// stored as a "pin" (the digest of the tag), so that all replicas and all their restarts run the
+// same image.
 // Threading: [loop].
 #pragma once
 
@@ -48,8 +49,8 @@ class PinKeeper {
 
 // Returns the digest to which the task's tag is pinned for all nodes, or "".
 std::string SharedDigestOf(const Reader& reader, const Task& task);
-// Call it when a loaded tag has gained a platform. The services that are pinned to the tag keep
-// their images, and gain the new platform.
+// Call it when loading another archive has added a platform to a tag. The services that are pinned
+// to the tag keep their images, and gain the new platform.
 Status FollowExtendedTag(Transaction& tx, const api::Image& before, const api::Image& after);
 
 }  // namespace swarm::image_sharing

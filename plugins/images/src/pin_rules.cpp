@@ -40,9 +40,10 @@ std::optional<api::Release> NewestRelease(const Reader& reader, const pb::Servic
   return services::kReleases.Get(reader, services::ReleaseKey(stack, newest));
 }
 
-// Returns whether both specs describe the same container. This guards against a deployer that
-// records a rollback release and then only restarts the service. That must not bring back the
-// deployer's image after an admin has replaced it and given the service more rights.
+// Returns whether both specs describe the same container. An old digest is reused only if they do.
+// Suppose that an admin has replaced a user's image and given the service more rights. That user
+// could otherwise record a rollback release, restart the service, and so run the old image with the
+// new rights.
 bool HaveSameContainer(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   const auto container_of = [](const pb::ServiceSpec& spec) {
     pb::ServiceSpec out;
@@ -75,9 +76,9 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
   return then.image_digest();
 }
 
-// Returns whether a deployment reruns this migration job, which then keeps its digest. It must not
-// get a newer image than the services with the same tag have. A deployment that gives those
-// services a new image also forces an update of the job.
+// Returns whether a deployment reruns this run-once job, such as a database migration. The job then
+// keeps its digest, because it must not get a newer image than the services with the same tag have.
+// A deployment that gives those services a new image also forces an update of the job.
 bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
                            const api::ImagePin& last) {
   const std::string& image = job.spec().task().container().image();
@@ -142,8 +143,9 @@ std::optional<pb::ServiceSpec> LastVersionThatRan(const Reader& reader,
   return versions && versions->specs_size() > 0 ? std::optional(versions->specs(0)) : std::nullopt;
 }
 
-// Returns whether the service's update returns to `ran`. To skip several failed versions, `swarmctl
-// service rollback` writes an ordinary update, which must be recognized by its content.
+// Returns whether the service's update returns to `ran`, the last version that ran. To skip several
+// failed versions, `swarmctl service rollback` writes an ordinary update, which must be recognized
+// by its content.
 bool ReturnsTo(const pb::ServiceSpec& ran, const pb::Service& service) {
   const std::uint64_t forced = service.spec().task().force_update();
   return HaveSameContainer(ran, service.spec()) &&

@@ -1,4 +1,6 @@
-// The rules for when a service keeps the digest of its tag, and when the tag is resolved again.
+// The rules for when a service keeps the digest of its tag, and when the tag is resolved again. A
+// "pin" records that digest for one scope: an image name, a count of forced updates and a job
+// iteration.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -30,14 +30,16 @@ inline constexpr const char* kRemoveMethod = "/swarmd.v1.ImageCache/RemoveImage"
 inline constexpr const char* kPruneMethod = "/swarmd.v1.ImageCache/PruneImages";
 
 inline constexpr std::size_t kChunkBytes = 1 << 20;
-// The limit for one node's inventory, and for the cluster's loaded images.
+// The limit for the images that one node reports, and for the images that were loaded into the
+// cluster from archives.
 inline constexpr int kMaxImages = 2000;
 inline constexpr Duration kHeartbeatInterval = std::chrono::seconds(5);
 // Either side closes a session when a message from the other side is overdue for this long.
 inline constexpr Duration kSessionTimeout = std::chrono::seconds(15);
 // How long a node reuses the resolution of a name for further tasks.
 inline constexpr Duration kAnswerLifetime = std::chrono::seconds(1);
-// How long the leader waits for a second copy before it answers PublishImages.
+// How long the leader waits for a second manager to copy a loaded image before it answers
+// PublishImages.
 inline constexpr Duration kCopyTimeout = std::chrono::seconds(60);
 
 api::Image ToImage(const images::ImageInfo& info);

@@ -26,8 +26,9 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
 // Returns the full names of the images of a node's tasks, each with one task that uses it.
 std::map<std::string, TaskPtr> ImagesOfTasks(const std::string& node, const Reader& reader);
 
-// Plans to remove the oldest loaded tag that no service or retained release needs. It considers a
-// tag only if a newer tag of the same repository is still needed.
+// Plans to remove the oldest tag in the catalog (the images that were loaded from archives) that no
+// service or retained release needs. It considers a tag only if a newer tag of the same repository
+// is still needed.
 Removal PlanOldestTag(const Catalog& catalog, const Directory& directory, const Reader& reader);
 
 }  // namespace swarm::image_sharing

@@ -13,7 +13,8 @@ namespace swarm::image_sharing {
 namespace {
 
 constexpr Duration kPinRetryDelay = std::chrono::seconds(1);
-// During an upgrade, a leader of the earlier release may lead for a while.
+// The delay before the image of a task that already runs is reported again. During an upgrade, a
+// manager of an earlier release, which cannot pin images, may lead for a while.
 constexpr Duration kAdoptionRetryDelay = std::chrono::seconds(5);
 
 }  // namespace
@@ -25,7 +26,8 @@ struct TaskImages::Question {
 };
 
 struct TaskImages::Acquisition {
-  // No step may begin after the cancellation, or it would leave a lease behind.
+  // No step may begin after the cancellation, or it would leave a lease behind, which keeps the
+  // image from being removed.
   template <class Begin>
   void Continue(const Begin& begin) {
     const std::lock_guard lock(mutex);
@@ -136,7 +138,8 @@ void TaskImages::AcquireDigest(const AcquisitionPtr& acquisition,
   images::ImageRequest request = acquisition->request;
   request.image = registry::WithDigest(request.image, pin.digest());
   acquisition->Continue([&] {
-    // The task may hold another image of the tag, also from before a restart of swarmd.
+    // Release the task's lease first. The task may hold another image of the tag, perhaps from
+    // before a restart of swarmd.
     store_.Release(request.task_id);
     return store_.Acquire(
         std::move(request),

@@ -32,7 +32,8 @@ class Uplink final : public images::Peers {
 
   // Sets the channel for calls, which is the session's channel.
   void Use(std::shared_ptr<Channel> channel) { channel_ = std::move(channel); }
-  // Reports an error of the session. Calls then wait for the next session.
+  // Tells the uplink whether the session works. After an error, a worker's calls wait for the next
+  // session.
   void Report(const Status& status);
 
   // Calls the leader. Fails with Unimplemented if the leader does not share images.

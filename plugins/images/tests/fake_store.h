@@ -1,4 +1,4 @@
-// A store that is only a list of images, each with one blob. It fetches nothing.
+// A fake image store that is only a list of images, each with one blob. It fetches nothing.
 #pragma once
 
 #include <algorithm>

@@ -145,7 +145,7 @@ TEST_F(PinsTest, OnlyAChangedImageOrAForcedUpdateResolvesTheTagAgain) {
     (*spec.mutable_annotations()->mutable_labels())["swarm.privileged"] = "true";
     spec.mutable_task()->set_force_update(1);
   });
-  EXPECT_EQ(Start("m1", "v2"), "v1") << "a deployment forces an update for such a label";
+  EXPECT_EQ(Start("m1", "v2"), "v1") << "an update that is forced only for a label keeps the image";
   Force();
   EXPECT_EQ(Start("m1", "v2"), "v2");
   SetImage("other");

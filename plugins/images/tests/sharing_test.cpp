@@ -318,7 +318,7 @@ TEST_F(SharingTest, AnImageWithADigestComesFromAnyNodeThatAnswers) {
   EXPECT_EQ(Resolve(worker, "t1").value().digest, DigestOf("content"));
   const SteadyTime before = world_.sim().Now();
   EXPECT_EQ(Read(worker, "t1", "content"), "content");
-  EXPECT_GE(world_.sim().Now() - before, kSessionTimeout) << "the stuck node was not asked first";
+  EXPECT_GE(world_.sim().Now() - before, kSessionTimeout) << "the stuck node must be asked first";
 }
 
 TEST_F(SharingTest, TheLeaderHoldsFewPiecesAtATime) {
@@ -567,7 +567,7 @@ TEST_F(SharingTest, AWorkerGetsThePinnedImageOfItsTaskAndNoDigestThatItNamesItse
   ASSERT_TRUE(Load(manager, "app", "new").ok());
   const std::string pinned = "app:latest@" + DigestOf("old");
   EXPECT_EQ(Resolve(worker, "t1", pinned)->digest, DigestOf("old"));
-  EXPECT_TRUE(Resolve(worker, "t1", pinned)->loaded) << "so no registry is asked";
+  EXPECT_TRUE(Resolve(worker, "t1", pinned)->loaded) << "it counts as loaded, so needs no registry";
   EXPECT_TRUE(manager.store.leases.contains(CopyLease(*images::FullName(pinned), DigestOf("old"))));
   EXPECT_THAT(Remove(manager, DigestOf("old")).message(), HasSubstr("is used by service t1"));
 }

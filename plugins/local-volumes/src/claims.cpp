@@ -101,7 +101,8 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
       SWARM_RETURN_IF_ERROR(PutCopy(tx, *copy));
       continue;
     }
-    // Only the node knows whether the source of a bind mount is a folder.
+    // A bind mount without a record gets no claim yet: only the node knows whether its source is a
+    // folder.
     if (!mount.binds_to_node || (mount.folder && !copy)) continue;
     if (copy && IsShare(*copy)) continue;
     if (!copy) copy = NewCopy(mount.name, *node, Copy::ASSUMED);
@@ -109,7 +110,8 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
       if (!is_new || (IsCurrent(*copy) && KeepsData(tx))) continue;
       AssumeNew(&*copy);
     }
-    // Transactions have a size limit. The node's next lists add the remaining claims.
+    // Transactions have a size limit. The remaining claims are added when the node next lists its
+    // volumes.
     if (!IsClaimedBy(*copy, task) && ++added > kMaxMounts) break;
     SWARM_RETURN_IF_ERROR(AddClaim(tx, task, *service, *std::move(copy)));
   }
@@ -135,7 +137,7 @@ bool IsUsedByEarlierVersion(const Reader& store, const std::string& service_id, 
 }
 
 // Returns the copies that the task will use on its node, and the copies on other nodes that it will
-// reach through a share.
+// reach through a network share.
 Copies ExpectedCopies(const Reader& store, const Task& task, const pb::Service& service) {
   Copies out = IsGlobal(service) ? FindCopies(store, OnNode(task.node_id)) : OwnCopies(store, task);
   std::erase_if(out, [&](const Copy& copy) {

@@ -1,5 +1,6 @@
-// Reads and writes claims. A "claim" records that some slots of a service have their data in a copy
-// (see copies.h). If a slot moves on without that data, the claim lists it as a "departed" slot.
+// Reads and writes claims. A "claim" records that some slots of a service have their data in a
+// copy, which is the volume or folder of one name on one node (copies.h). If a slot moves on
+// without that data, the claim lists it as a "departed" slot.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -29,14 +30,14 @@ std::uint64_t CountOtherSlots(const Reader& store, const Task& task, const Copy&
 Copy::Claim& ClaimOf(const pb::Service& service, Copy* copy);
 // Returns the copies that the task's slot has claimed and that the task uses.
 Copies OwnCopies(const Reader& store, const Task& task);
-// Adds to `own` the copies that the slot used on its last node, but could not claim because of
-// kMaxClaimedSlots.
+// Adds to `own`, the result of OwnCopies, the copies that the slot used on its last node, but could
+// not claim because of kMaxClaimedSlots.
 void AddFullCopies(const Reader& store, const Task& task, Copies* own);
 // Returns the copies that are claimed under the service's name, or whose name the service mounts.
 Copies RelatedCopies(const Reader& store, const ServicePtr& service);
 
 // Returns the copies of a volume, ordered so that the most likely holder of the data comes first.
-// Leaves out retained copies and single files.
+// Leaves out single files, and retained copies, which are no longer in use.
 Copies RankedCopies(const Reader& store, const std::string& name);
 // The kind of service that has data in a copy, from the strongest claim to the weakest.
 enum class Rank : std::uint8_t { kService, kPerNodeService, kJob, kNobody };

@@ -134,7 +134,9 @@ void SetReported(const NodeVolume& reported, Copy* copy) {
     if (copy->volume().has_probe()) *volume.mutable_probe() = ProbeOf(*copy);
   }
   if (volume.has_probe()) {
-    // Process IDs change all the time, and only their node needs them.
+    // Foreign writers are processes and containers that are not tasks. Do not store the unconfirmed
+    // ones: they are known by process IDs, which change all the time and which only their node
+    // needs.
     auto& writers = *volume.mutable_probe()->mutable_foreign_writers();
     writers.erase(std::remove_if(writers.begin(), writers.end(),
                                  [](const auto& one) { return !one.confirmed(); }),

@@ -34,7 +34,8 @@ By AllCopies();
 By Named(const std::string& name);
 By OnNode(const std::string& node_id);
 By MissingOn(const std::string& node_id);
-// Selects the preexisting folders of a machine, which its node lists only on request.
+// Selects a machine's preexisting folders: sources of bind mounts that its node has not created,
+// and lists only on request.
 By PreexistingOn(const std::string& hostname);
 By OfService(const std::string& service_name);
 By OfStack(const std::string& stack);
@@ -79,6 +80,7 @@ inline void AssumeNew(Copy* copy) {
   copy->mutable_volume()->clear_probe();
 }
 inline bool IsFolder(const Copy& copy) { return copy.volume().kind() == NodeVolume::FOLDER; }
+// Returns the stored probe: what the node last found at the copy's path.
 inline const FolderProbe& ProbeOf(const Copy& copy) { return copy.volume().probe(); }
 inline bool IsEmptyFolder(const FolderProbe& probe) {
   return probe.state() == FolderProbe::FOLDER && !probe.has_files();
@@ -88,6 +90,7 @@ inline bool IsFile(const Copy& copy) { return ProbeOf(copy).state() == FolderPro
 inline bool HasContent(const FolderProbe& probe) {
   return probe.has_files() || probe.state() == FolderProbe::NO_FOLDER;
 }
+// Returns whether this is a slot's anonymous volume at a path for temporary files, such as /tmp.
 inline bool IsScratch(const NodeVolume& volume) {
   return volumes::IsScratchTarget(volume.slot().target());
 }

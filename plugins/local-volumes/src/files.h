@@ -1,5 +1,6 @@
-// Determines which files a task would find at a mount on a given node. The data plan, the
-// scheduler, and the expectations that a node checks before a start all use these functions.
+// Determines which files a task would find at a mount on a given node. These functions serve the
+// warnings before a deployment (data_plan.h), the placement of tasks, and the labels that tell a
+// node which data a task must find.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -11,12 +12,13 @@
 namespace swarm::local_volumes {
 
 struct Files {
-  // The copy on that node, unless there is none or it is retained.
+  // The record of the volume or folder on that node, unless there is none or it is no longer in use
+  // (retained).
   std::optional<Copy> copy;
   // The device that is mounted in place of the volume's own folder. It may contain a password.
   std::string device{};
-  // Whether there are files, according to the node's current probe or else to the record. Subpaths
-  // are ignored.
+  // Whether there are files, according to what the node has just found at the path (`ties`), or
+  // else to the record. Subpaths are ignored.
   bool has_content = false;
 };
 Files FilesAt(const Reader& store, const Ties& ties, const VolumeMount& mount,
@@ -36,7 +38,7 @@ std::optional<ReadContent> ContentToRead(const Reader& store, const Task& task,
 // Returns whether the task would lack that content on the node.
 bool WouldLack(const Reader& store, const Ties& ties, const VolumeMount& mount,
                const ReadContent& content, const std::string& node_id);
-// Returns whether the last task of any slot read its content from this copy.
+// Returns whether the last task of any slot mounted this folder or file for its content.
 bool HasReaders(const Reader& store, const Copy& copy);
 
 }  // namespace swarm::local_volumes

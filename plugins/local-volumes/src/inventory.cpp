@@ -18,16 +18,16 @@ constexpr Duration kRefreshTimeout = std::chrono::seconds(3);
 constexpr Duration kRetryDelay = std::chrono::seconds(10);
 // The polling interval while a node lacks data, because its disk may be mounted at any time.
 constexpr Duration kMissingPoll = std::chrono::seconds(3);
-// The polling interval while a task may write the first file into its VOLUME. If the node fails,
-// the last list decides whether the slot may start on another node.
+// The polling interval while a task may write the first file into a VOLUME of its image. If the
+// node fails, the slot may start on another node only if the last list showed that volume as empty.
 constexpr Duration kUnwrittenPoll = std::chrono::seconds(10);
 constexpr Duration kUnwrittenTtl = std::chrono::seconds(60);
 // The minimum time between two requests to one node, unless a client is waiting.
 constexpr Duration kLeastPause = std::chrono::milliseconds(500);
 constexpr Duration kPausePerVolume = std::chrono::milliseconds(1);
 
-// Drops the record of a removed node's copy if it is retained, or only global services claim it.
-// Other records stay, because tasks wait for them.
+// Drops the record of a volume on a removed node if the volume is retained (no longer in use), or
+// only global services claim it. Other records stay, because tasks wait for them.
 Status DropIfUnneeded(Transaction& tx, const Copy& earlier) {
   const auto copy = GetCopy(tx, NameOf(earlier), earlier.node_id());
   if (!copy || !copy->operation().empty()) return Status::Ok();

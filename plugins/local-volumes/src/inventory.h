@@ -18,7 +18,7 @@ struct NodeReport {
   std::shared_ptr<const VolumesByName> volumes;  // null until the node has answered this leader
   Status status;                                 // of the last attempt
 };
-using NodeReports = std::map<std::string, NodeReport>;  // by the nodes' ids
+using NodeReports = std::map<std::string, NodeReport>;  // by node ID
 
 class Inventory {
  public:

@@ -163,7 +163,8 @@ std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePt
     for (const Copy& copy : RankedCopies(store, mount.name)) {
       const Files had = FilesAt(store, {}, former, copy.node_id());
       const Files gets = FilesAt(store, {}, mount, copy.node_id());
-      // Nodes report a share's device without its password.
+      // A new mount cannot be compared with the record of a network share, because nodes report a
+      // share's device without its password.
       const bool is_comparable = same != earlier.end() || !IsShare(copy);
       if (had.device != gets.device && is_comparable && (had.has_content || !had.device.empty())) {
         out.push_back(
@@ -207,7 +208,7 @@ std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& 
     return out;
   for (const auto& [key, data] : CommonDataOf(*service)) {
     const Copies copies = RankedCopies(store, data.name);
-    // A path without a record may be a file.
+    // Skip a path without a record, because it may be a single file.
     if (data.name.starts_with('/') && copies.empty()) continue;
     const bool has_one_writer = HasOneWriter(store, *service, data.name);
     if (has_one_writer || copies.empty() || !ProbeOf(copies[0]).shared())

@@ -1,5 +1,5 @@
-// Warnings about a service's mounts. Data plans show them before the service is written, and
-// ListNotices shows them afterwards.
+// Warnings about a service's mounts. A data plan (data_plan.h) shows them before the service is
+// written, and ListNotices shows them afterwards.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -19,7 +19,7 @@ struct MountedCopy {
   std::string target;
   std::uint64_t slot = 0;
 };
-// Returns the copies in which this version of the service has data.
+// Returns the copies (volumes or folders on a node) in which this version of the service has data.
 std::vector<MountedCopy> DataOf(const Reader& store, const ServicePtr& service);
 // Like DataOf, but includes the versions that still run, because this version may never have
 // started.
@@ -32,7 +32,8 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
 // driver options. `before` is null for a new service.
 std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePtr& before,
                                             const ServicePtr& next);
-// Warns if the files in a slot's volume may hide the files of a new image. Otherwise returns "".
+// Warns if the files in a slot's anonymous volume may hide the files of a new image. Otherwise
+// returns "".
 std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& before,
                                const ServicePtr& next);
 // Returns a text such as "volume data on node n1", and says so if the copy will expire.

@@ -60,7 +60,8 @@ void NodeCalls::Ask(const NodeRequest& request, Function<void(Result<Listing>)> 
   if (request.folders_size() > 1 && request.ByteSizeLong() > kMaxRequestBytes)
     return AskInHalves(request, std::move(done));
   CallOptions options;
-  // MEASURE and the exchange actions get no timeout, because their duration grows with the volume.
+  // MEASURE, and EXCHANGE and all later values of the enum, get no timeout, because their duration
+  // grows with the volume.
   if (request.action() != NodeRequest::MEASURE && request.action() < NodeRequest::EXCHANGE)
     options.timeout = kNodeTimeout;
   if (request.action() == NodeRequest::PROBE) options.timeout = kProbeTimeout;

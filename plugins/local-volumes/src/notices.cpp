@@ -155,7 +155,8 @@ class ServiceNotices {
   }
 
   // Warns of the retained volumes of removed services. A deployment with Docker's client may have
-  // renamed a service, and that client requests no data plan, which would have warned of this.
+  // renamed a service, and that client, unlike swarmctl, does not ask for warnings before it
+  // deploys (data_plan.h).
   void AddRetainedVolumes() {
     const std::string stack = StackOf(*service_);
     for (const Copy& copy : stack.empty() ? copies_ : FindCopies(store_, OfStack(stack))) {

@@ -1,7 +1,7 @@
 // Runs a client's request that changes a volume or reads its data, as a list of steps. The first
-// error, or the client's cancellation, skips to the end, where the copies are unlocked. If this
-// manager stops leading, the next leader unlocks them. SwitchToTargets is the point of no return:
-// it makes the target copies current.
+// error, or the client's cancellation, skips to the end, where the copies (the volumes on their
+// nodes, see copies.h) are unlocked. If this manager stops leading, the next leader unlocks them.
+// SwitchToTargets is the point of no return: it makes tasks use the target copies from then on.
 // Threading: [loop].
 #pragma once
 
@@ -66,7 +66,8 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void CreateIfMissing(const Copy& target);
   void MarkTargets();
   void CheckExchange(const std::string& node_id);
-  // Swaps the files of the node's staging copies and targets. A second exchange undoes the first.
+  // For a restore: swaps the files of the node's targets with those of the staging copies, into
+  // which the archives were unpacked. A second exchange undoes the first.
   void Exchange(const std::string& node_id, bool undoes);
   void KeepReplaced(const Copy& staged, const Copy& target);
   void Stream(const Copy* source, const Copy* target, bool replace,

@@ -1,3 +1,5 @@
+// Terms: a "copy" is the volume or folder of one name on one node (copies.h). A "probe" is what a
+// node has found at a path. `Ties` holds fresh probes of the folders of a stack (ties.h).
 #include "placement.h"
 
 #include <algorithm>
@@ -251,8 +253,9 @@ class NodeChoice {
     (required ? required_ : preferred_).push_back(std::move(copies));
   }
 
-  // Returns the nodes that are reserved for other slots with data there. Between two tasks of such
-  // a slot, its node would otherwise seem to be below max_replicas.
+  // Returns the nodes that are reserved for other slots with data there. While such a slot is
+  // between two tasks, its node would otherwise seem to be below max_replicas, and this task could
+  // take the place.
   std::vector<std::string> ReservedNodes() const {
     const std::uint64_t limit = task_.spec->placement().max_replicas();
     if (limit == 0 || IsJob(service_)) return {};
@@ -312,8 +315,9 @@ bool ShouldLeave(const Task& task, const ServicePtr& service, const Reader& stor
   return !NodeToReturnTo(staying, service, store, cache).Has(copy.node_id());
 }
 
-// Removes the volumes from `own` if the slot should leave their node and no task has written to any
-// of them. While that is not yet certain, returns an affinity that makes the task wait.
+// Removes the volumes from `own`, the slot's claimed copies, if the slot should leave their node
+// and no task has written to any of them. While that is not yet certain, returns an affinity that
+// makes the task wait.
 std::optional<Affinity> LeaveUnwritten(const Task& task, const ServicePtr& service,
                                        const Reader& store, TieCache& cache, Copies* own) {
   std::optional<Affinity> delay;

@@ -9,7 +9,8 @@ namespace swarm::local_volumes {
 
 // Threading: [any].
 constraint::Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cache);
-// See PlacementAffinity::HomeOf.
+// Implements PlacementAffinity::HomeOf: the node on which a running task belongs, so that the
+// rebalancer can move it back there.
 constraint::Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& cache);
 // Returns the message for a task that waits for `copy`, including what the user can do.
 std::string WaitingText(const Reader& store, const Copy& copy);

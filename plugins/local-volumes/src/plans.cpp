@@ -89,8 +89,8 @@ std::vector<TaskPtr> UsersOf(const Reader& store, const Copy& copy) {
   return NodeUsers(store, copy.node_id()).Of(copy.volume());
 }
 
-// Shuts down the tasks that are kept on an unreachable node. The node may return, and they would
-// then keep writing to a copy that is no longer current.
+// Shuts down the copy's tasks if their node is unreachable and the managers still keep them running
+// there. The node may return, and they would then keep writing to a copy that is no longer current.
 Status GiveUpKeptUsers(Transaction& tx, const Copy& copy) {
   if (!slots::KeepsTasks(*NodeOf(tx, copy))) return Status::Ok();
   for (const TaskPtr& user : UsersOf(tx, copy)) {

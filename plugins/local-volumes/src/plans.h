@@ -1,5 +1,7 @@
 // The transactions with which operations on volumes begin and end. The first transaction checks the
-// request and locks the copies, so that no task gets them and no other operation begins.
+// request and locks the copies, so that no task gets them and no other operation begins. A "copy"
+// is the volume of one name on one node. It is "current" if tasks may use it, and otherwise
+// "retained" (state SET_ASIDE).
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -24,8 +26,8 @@ struct Plan {
   std::vector<std::string> warnings{};
   bool locked = true;
   bool keeps_sources = false;  // the targets do not supersede the sources
-  // For a restore: each staging copy receives the archive for the target with the same index. After
-  // the exchange, it holds that target's former files.
+  // For a restore: each staging copy receives the archive for the target with the same index. The
+  // two then exchange their files, so the staging copy ends up with the target's former files.
   Copies staged{};
   std::string part{};            // for a restore: the only path to replace, if not empty
   std::string in_use{};          // for an export without stop: which tasks use the source
@@ -55,7 +57,8 @@ Status Unlock(Transaction& tx, const Copy& locked);
 
 using Services = std::map<std::string, ServicePtr>;
 Status CheckName(const std::string& name);
-// Returns the node to which another volume of the copy's waiting tasks has already moved, or "".
+// Looks at the tasks that wait for this copy. Returns another available node on which one of them
+// has other data, or "".
 std::string NodeOfOtherVolumes(const Reader& store, const Copy& copy);
 // Returns a new target copy for `node`, modelled on `model`.
 Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& node,

@@ -29,12 +29,15 @@ std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
     if (!key.starts_with(project::kMountLabelPrefix) || colon == std::string::npos) continue;
     const std::string former = value.substr(0, colon);
     const std::string folder = volumes::CleanPath(value.substr(colon + 1));
-    // The record moves to the new node once that node has listed the folder.
+    // Change nothing while the former node is up or still has the folder's current record. That
+    // record moves to the new node once the new node has listed the folder.
     const auto old = GetCopy(store, folder, former);
     if (StateOfNode(store, former) < Copy::DOWN || (old && IsCurrent(*old))) continue;
     const NodePtr node = store.Get<pb::Node>(former);
     for (const Copy& copy : RankedCopies(store, folder)) {
-      // A restore moves the claims to the new copy, but a rollback may name the lost node again.
+      // If the old record remains, a restore has moved its claims to the new copy, and a rollback
+      // has since put the lost node's ID back into the service. Otherwise match by hostname. The
+      // recovery of a cluster appends "-lost" to the hostnames of its former nodes.
       const bool replaces_old_copy = old ? IsClaimedBy(copy, ServiceName(service))
                                          : !node || HostnameOf(*node) == copy.hostname() ||
                                                HostnameOf(*node).ends_with("-lost");

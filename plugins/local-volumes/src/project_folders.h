@@ -1,5 +1,6 @@
-// Keeps services with their project's folders. swarmctl constrains a service to the node that has
-// such a folder, by the node's ID, but a machine that joins again gets a new ID.
+// Keeps services with the folders of their Compose project, which they bind-mount. swarmctl
+// constrains a service to the node that has such a folder, by the node's ID, but a machine that
+// joins again gets a new ID.
 // Threading: [any]; a pure function.
 #pragma once
 

@@ -120,8 +120,8 @@ class Project {
     const NodePtr former = record ? store_.Get<pb::Node>(record->value()) : CommonNode();
     if (NodePtr node = NodeWithData(former)) return node;
     if (NodePtr node = FirstNodeInLabel(volumes::kMachineLabel)) return node;
-    // Only probes reveal which node has a folder, so ChooseNode decides once for a project with
-    // folders.
+    // A project with folders does not follow a network's node here. Only asking the nodes (probing)
+    // reveals which node has a folder, so ChooseNode decides for such a project.
     const bool has_folders = std::ranges::any_of(services_, [](const ServicePtr& service) {
       return std::ranges::any_of(MountsOf(service), &VolumeMount::folder);
     });

@@ -15,7 +15,8 @@ namespace swarm::local_volumes {
 bool IsInProject(const pb::Service& service);
 
 // Narrows `by_data`, the nodes that the task's data allows, to the project's node. If the two
-// conflict, the data decides. `ties` is empty if the task has no mounts.
+// conflict, the data decides. `ties` (ties.h) says which services share data. It is empty if the
+// task has no mounts.
 constraint::Affinity WithProjectNode(constraint::Affinity by_data, const Task& task,
                                      const ServicePtr& service, const Reader& store,
                                      const Ties& ties, TieCache& cache);
@@ -28,8 +29,8 @@ void RecordProjectNode(Transaction& tx, const Task& task, TieCache& cache);
 // Deletes the records of the stacks that were removed.
 Status ForgetRemovedProjects(Transaction& tx);
 
-// Returns the data plan's notice about the project's node. Its text is empty if there is nothing to
-// say.
+// Returns the notice about the project's node that the user sees before a deployment. Its text is
+// empty if there is nothing to say.
 api::VolumeNotice DescribeProjectNode(const Reader& store, const Ties& ties,
                                       const std::vector<ServicePtr>& planned);
 

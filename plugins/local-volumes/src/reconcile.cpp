@@ -182,7 +182,8 @@ std::optional<TransactionFn> WriteForAbsent(const ViewPtr& before, const Copy& c
     SWARM_RETURN_IF_ERROR(PutCopy(tx, next));
     if (!KeepsData(tx)) return Status::Ok();
     // A running task keeps its files if their folder is renamed, so it is not stopped. But a node
-    // that gives no probes may have started the task on an empty volume.
+    // that does not report what it finds at a path (no probe) may have started the task on an empty
+    // volume.
     return StopUsers(tx, next, now, next.volume().has_probe() ? pb::STARTING : pb::RUNNING);
   };
 }

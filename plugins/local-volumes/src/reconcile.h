@@ -1,4 +1,5 @@
-// Updates the stored copies of a node to match the list of volumes that the node has sent.
+// Updates the store's records of a node's volumes (its "copies", see copies.h) to match the list of
+// volumes that the node has sent.
 #pragma once
 
 #include <map>
@@ -20,13 +21,14 @@ std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node
                                      const VolumesByName& listed, WallTime now,
                                      bool may_have_rebooted = false);
 
-// Returns whether the volume should be deleted: it is an unused slot volume whose service is gone
-// and which is empty or has expired, or an expired copy that a restore retained.
+// Returns whether the volume should be deleted: either it is a slot's anonymous volume that is
+// empty or has expired, and whose service is gone, or it holds the files that a restore replaced,
+// and has expired.
 bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolume& listed,
                 WallTime now);
 
-// Describes the listed slot volumes that are still empty. `before` is the store at the time of the
-// request.
+// Describes those listed anonymous volumes of slots that are still empty. `before` is the store at
+// the time of the request.
 TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::string& node_id,
                                               const VolumesByName& listed, WallTime now);
 

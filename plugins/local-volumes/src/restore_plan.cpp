@@ -73,6 +73,7 @@ Result<NodePtr> NewHomeOf(const Reader& store, const Copies& lost, const Copies&
 }
 
 // Returns a staging copy with a name such as "shop_db.replaced-1", which puts it in the same stack.
+// The backup is unpacked into this copy, which then exchanges its files with the target.
 Copy StagingFor(const Reader& store, const Copy& target, const Plan& plan, WallTime now) {
   const Copies& planned = plan.staged;
   std::string stem = NameOf(target);

@@ -10,7 +10,8 @@ namespace swarm::local_volumes {
 Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                           WallTime now);
 Status SetPartlyRestored(Transaction& tx, const Copies& copies, bool partly);
-// Makes the targets current, in place of the request's copies on lost nodes.
+// Makes tasks use the restored volumes. If the request named a volume on a lost node, the target
+// replaces that volume.
 Status SwitchRestored(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                       const Plan& plan, WallTime now);
 

@@ -361,8 +361,9 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
                             cache.DeploymentOf(StackOf(*service), true)};
   for (const Overlap& overlap :
        NewOverlaps(store, service, before, PossibleWriters(store, service))) {
-    // Skip the check if a data plan had both services. That plan was checked with the version that
-    // the other service is about to get.
+    // Skip the check if both services were in a data plan, which swarmctl requests before a
+    // deployment (data_plan.h). That plan was checked with the version that the other service is
+    // about to get.
     const bool planned = std::ranges::any_of(plans, [&](const TieCache::PlannedDeployment& plan) {
       const ServicePtr own = plan.Find(ServiceName(*service));
       return own && plan.Find(ServiceName(*overlap.other)) &&

@@ -25,7 +25,8 @@ std::map<std::string, volumes::WrittenData> CommonDataOf(const pb::Service& serv
 std::vector<Overlap> NewOverlaps(const Reader& store, const ServicePtr& service,
                                  const pb::ServiceSpec* before,
                                  const std::vector<ServicePtr>& others);
-// Returns the services of its stack, and the services that have claimed its data.
+// Returns the other possible writers of the service's data: the services of its stack, and the
+// services that have claimed that data.
 std::vector<ServicePtr> PossibleWriters(const Reader& store, const ServicePtr& service);
 // Compares the services' images, without their versions.
 bool HaveSameImage(const pb::Service& a, const pb::Service& b);
@@ -40,9 +41,11 @@ enum class Intent : std::uint8_t { kUnknown, kInSameFiles, kLeftOut };
 // Returns why the service must be refused, with a hint on how to proceed, or "".
 std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent intent);
 // Like WhyRefused, for a writer that is not a task, such as a container of Docker Compose. The
-// probes of the service's copies must be current.
+// nodes must have listed the service's volumes just before, because their lists name such writers.
 std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const ServicePtr& service);
-// Gives a task that is being assigned the label volumes::kStrictWriterLabel, if it needs it.
+// Gives a task that is being assigned the label volumes::kStrictWriterLabel, with which it may
+// share a database only within its stack. Services that wrote their data before that rule existed
+// are exempt.
 void MarkStrictWriter(const Reader& store, Task* task);
 // Returns whether the other service, which the deployment removes, must stop first.
 bool MustStopOtherFirst(const Reader& store, const Overlap& overlap);

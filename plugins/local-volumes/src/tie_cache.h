@@ -1,6 +1,7 @@
-// Caches what only the leader's component knows: the ties of stacks (see ties.h), the slot volumes
-// that are still empty, and the deployments that are about to begin. Placement and admission read
-// this cache, because they run on other threads and cannot wait for nodes.
+// Caches what only the leader's component knows: the ties of stacks (the data that binds their
+// services to nodes, see ties.h), the anonymous volumes of slots that are still empty, and the
+// deployments that are about to begin. Placement and admission read this cache, because they run on
+// other threads and cannot wait for nodes.
 // Threading: [any].
 #pragma once
 
@@ -42,7 +43,8 @@ class TieCache {
   void PutUnwritten(const std::string& node_id, UnwrittenVolumes volumes);
   std::optional<Unwritten> FindUnwritten(const Copy& copy) const;
 
-  // The services that a client is about to deploy, according to its request for a data plan.
+  // The services that a client is about to deploy, according to its request for a data plan, the
+  // preview of what a deployment means for data (data_plan.h).
   struct PlannedDeployment {
     // Returns null if `services` has no service of this name.
     ServicePtr Find(const std::string& service_name) const;
@@ -71,7 +73,7 @@ class TieCache {
   mutable std::mutex mutex_;
   std::function<void(const std::string&)> ask_;
   std::map<std::string, Entry> entries_;
-  std::map<std::string, UnwrittenVolumes> unwritten_;  // by the nodes' ids
+  std::map<std::string, UnwrittenVolumes> unwritten_;  // by node ID
   std::deque<PlannedDeployment> deployments_;          // the newest first
 };
 

@@ -1,5 +1,6 @@
-// Resolves the ties of a stack (see ties.h) when placement needs them, by probing the stack's
-// folders on the nodes.
+// Finds the ties of a stack, the volumes and folders that bind its services to nodes (ties.h), when
+// placement needs them. To do so, it asks the nodes what they have at the paths of the stack's
+// folders. This is called probing.
 // Threading: [loop].
 #pragma once
 

@@ -136,9 +136,9 @@ void FindGroups(const std::vector<ServicePtr>& services, Ties* ties) {
         written.insert(mount.name);
     }
   }
-  std::map<std::string, Group> versions;                  // by the services' names
-  std::map<std::string, std::set<std::string>> needed;    // also by the services' names
-  std::map<std::string, std::vector<std::string>> users;  // by the names of ties
+  std::map<std::string, Group> versions;                  // by service name
+  std::map<std::string, std::set<std::string>> needed;    // the ties, by service name
+  std::map<std::string, std::vector<std::string>> users;  // service names, by tie
   for (const ServicePtr& service : services) {
     versions[ServiceName(*service)].push_back(service);
     for (const std::string& tie : TiesOf(service, *ties, written)) {

@@ -1,5 +1,5 @@
 // The "ties" of a stack: the volumes and folders that bind its services to machines, and to each
-// other.
+// other. A "probe" is what a node has found at a path, such as an empty folder or one with files.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -16,18 +16,19 @@
 
 namespace swarm::local_volumes {
 
-using NodeProbes = std::map<std::string, FolderProbe>;  // of one path, by the nodes' ids
+// What each node found at one path, keyed by node ID.
+using NodeProbes = std::map<std::string, FolderProbe>;
 
-// Services that must run on one node. A group may contain planned versions beside the stored
-// versions.
+// Services that must run on one node. A service can appear twice: in its stored version, and in the
+// version that a deployment is about to write.
 using Group = std::vector<ServicePtr>;
 
 // The leader's findings about a stack, or about a service outside any stack. They are not stored.
 struct Ties {
   // A node that has not answered has no probe.
   const NodeProbes& ProbesOf(const std::string& path) const;
-  // Returns whether the path is an unshared folder in which at most one node is known to have
-  // files.
+  // Returns whether the path is a folder that is not on a network share, and in which at most one
+  // node is known to have files.
   bool IsOnOneNode(const std::string& path) const;
 
   WallTime asked_at;
@@ -35,7 +36,7 @@ struct Ties {
   std::map<std::string, std::uint64_t> versions;
   std::map<std::string, NodeProbes> probes;  // by path
   std::set<std::string> uneven;              // the paths whose probes differ between nodes
-  std::map<std::string, std::shared_ptr<const Group>> groups;  // by the services' names
+  std::map<std::string, std::shared_ptr<const Group>> groups;  // by service name
   // The IDs of the remaining tasks of removed or stopped services, by the name of the data that
   // they write.
   std::multimap<std::string, std::string> ending;

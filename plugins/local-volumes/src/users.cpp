@@ -67,7 +67,7 @@ bool IsPathOfProject(const Task& task, const std::string& source) {
   });
 }
 
-// Returns whether the task mounts something else where the volume of its slot was.
+// Returns whether the task mounts something else at the path of its slot's anonymous volume.
 bool HidesSlotVolume(const Task& task, const NodeVolume& volume) {
   const auto& mounts = task.spec->container().mounts();
   return std::any_of(mounts.begin(), mounts.end(), [&volume](const pb::Mount& mount) {
@@ -374,8 +374,8 @@ std::map<std::string, ServicePtr> ServiceUsers::Of(const Copy& copy) const {
     const auto& slots = claim.slots().empty() ? claim.departed_slots() : claim.slots();
     for (auto [at, end] = by_name_.equal_range(claim.service()); at != end; ++at) {
       const Task task = ExampleTask(at->second, slots.empty() ? 0 : slots[0]);
-      // If a rollback would re-create the removed service, the operator will want its retained copy
-      // back.
+      // A version without an ID belongs to a removed service that a rollback would re-create. It
+      // counts as a user of its expiring copy, because the operator will then want that data back.
       const bool was_its = copy.has_expires_at() && at->second->id().empty();
       if (was_its || WouldUse(store_, task, copy)) out[claim.service()] = at->second;
     }

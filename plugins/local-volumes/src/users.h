@@ -1,4 +1,5 @@
-// Determines which services and tasks use which volumes.
+// Determines which services and tasks use which volumes. A "copy" is the volume or folder of one
+// name on one node (copies.h).
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -72,7 +73,7 @@ inline bool HasTasks(const pb::ServiceSpec& spec) {
 }
 bool IsGlobal(const pb::Service& service);
 bool IsJob(const pb::Service& service);
-// Returns whether the service asks to be spread, so that each of its nodes has a copy.
+// Returns whether the service asks to be spread over nodes, so that each node has its own data.
 bool IsPerNode(const pb::Service& service);
 // Returns whether the node meets the placement constraints in `spec`.
 bool Allows(const pb::TaskSpec& spec, const pb::Node& node);

@@ -130,7 +130,7 @@ void VolumeService::EndPredecessorOf(const Task& task) {
 }
 
 // A standby task took over its slot's claims when it was assigned. If the standby is withdrawn,
-// return them to the task that was kept.
+// return the claims to the task on the unreachable node, which the standby was to replace.
 void VolumeService::ReturnClaimsOf(const Task& withdrawn) {
   if (!slots::IsStandby(withdrawn) || withdrawn.node_id.empty() ||
       !HasVolumeMounts(*withdrawn.spec))

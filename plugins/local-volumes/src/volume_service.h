@@ -1,4 +1,5 @@
-// The component on the leader: it serves local_volumes.proto, and keeps the inventory.
+// The component on the leader: it serves local_volumes.proto, and keeps track of the volumes on
+// each node (inventory.h).
 // Threading: [loop].
 #pragma once
 

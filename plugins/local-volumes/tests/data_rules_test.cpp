@@ -13,6 +13,8 @@ namespace {
 using testing::ElementsAre;
 using testing::Not;
 
+// Returns what a node finds at a path. `identity` tells folders apart; empty means that the path is
+// missing.
 FolderProbe Probe(const std::string& identity, bool has_files = true) {
   FolderProbe probe;
   probe.set_state(identity.empty() ? FolderProbe::MISSING : FolderProbe::FOLDER);
@@ -88,7 +90,8 @@ class DataRulesTest : public LocalVolumesTest {
     world_.SetState(world_.Running(id).at(0)->id, pb::FAILED);
     AdvanceTime();
   }
-  // Returns the data plan as text: a line for each notice, which begins with the notice's kind.
+  // Returns the data plan, the preview of what a deployment means for data, as text: a line for
+  // each notice, which begins with the notice's kind.
   std::string PlanOf(const std::vector<pb::ServiceSpec>& specs, const std::string& removed = "") {
     api::DataPlanRequest request;
     request.set_stack(StackOf(*ServiceWith(specs.at(0), "")));
@@ -369,7 +372,7 @@ TEST_F(DataRulesTest, OnlyServicesOfOneComposeFileMayShareADatabase) {
   EXPECT_THAT(RefusalOf(other), HasSubstr("`swarmctl service remove shop_db`"));
   pb::ServiceSpec backup = WithImage(SpecInStack("shop_backup", {"data"}), "backup");
   EXPECT_EQ(PlanOf({db, backup}), "NOTE shares volume data with shop_backup\n");
-  // Docker's client does not say whether the file still has shop_db.
+  // Docker's client does not say whether the Compose file still has shop_db.
   EXPECT_THAT(RefusalOf(backup), HasSubstr("--prune"));
   FirstMount(backup).set_target("/source");
   EXPECT_EQ(RefusalOf(backup), "");

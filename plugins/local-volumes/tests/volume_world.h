@@ -57,6 +57,8 @@ inline Result<Plan> ForgetNow(Transaction& tx, const api::LocalVolumeRequest& re
 
 class LocalVolumesTest : public testing::Test {
  protected:
+  // `defaults` selects the cluster's defaults: 3, with which tasks wait for their data, or 2 for
+  // the earlier behaviour.
   void Start(int defaults) {
     world_.AddCluster([defaults](pb::Cluster& cluster) {
       auto& labels = *cluster.mutable_spec()->mutable_annotations()->mutable_labels();
@@ -111,6 +113,7 @@ class LocalVolumesTest : public testing::Test {
     world_.EditNode(id, [=](pb::Node& node) { node.mutable_status()->set_state(state); });
     AdvanceTime();
   }
+  // Acts as if the node had listed these volumes. `before` is the store at the time of the request.
   void Report(const std::string& node, const std::vector<NodeVolume>& list, ViewPtr before = {}) {
     if (!before) before = world_.view();
     VolumesByName listed;

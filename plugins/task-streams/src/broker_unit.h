@@ -1,4 +1,5 @@
-// The unit that registers the broker's methods on every manager.
+// The unit that registers, on every manager, the methods of the broker, which connects clients to
+// the nodes of tasks (broker.h).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-// The base class and the shared types of the broker's calls.
+// The base class and the shared types of the calls that the broker (broker.h) serves: a client's
+// stream to a task, or such a stream that another manager relays through this one.
 #pragma once
 
 #include <memory>

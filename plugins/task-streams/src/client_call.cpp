@@ -83,7 +83,8 @@ void ClientCall::AskOtherManagers() {
     Frame frame;
     frame.set_node_id(target_.node_id);
     relays_.back()->Send(Payload::Of(std::move(frame)), [](bool) {});
-    // Any other error means that the manager is down or has no broker, so the node is not there.
+    // Only ResourceExhausted ends the call. Any other error means that the manager is down or lacks
+    // this plugin, so the node does not listen there.
     relays_.back()->Read(Bind(parts_.weak_loop, weak_from_this(),
                               [this, index](const Result<std::optional<Payload>>& read) {
                                 if (relays_.empty()) return;

@@ -1,5 +1,5 @@
-// A client's call. It reaches the task's node, directly or through another manager, and then
-// forwards requests and responses.
+// A client's streaming call to a task, such as an exec. It reaches the task's node, directly or
+// through another manager, and then forwards requests and responses.
 // Threading: [loop].
 #pragma once
 
@@ -18,7 +18,8 @@ class ClientCall final : public Call, public std::enable_shared_from_this<Client
  public:
   ClientCall(Parts parts, Function<std::vector<OtherManager>()> other_managers);
 
-  // `first` must already be validated. The node must attach within `timeout`.
+  // `first` must already be validated. The node must open its end of the stream (attach) within
+  // `timeout`.
   void Start(const Request& first, Target target, Duration timeout);
   void End(const Status& status) override;
 

@@ -1,8 +1,9 @@
 // Tracks the nodes that listen on this manager, and the pending orders. An order asks a node to
-// open a stream with Attach.
+// open a stream to this manager with the call Attach.
 //
-// An order does not contain the client's request, which is sent only over the stream that is
-// chosen. So an order can be sent twice, or by several managers at once, and nothing runs twice.
+// An order does not contain the client's request, which is sent only over the first stream that the
+// node opens. So an order can be sent twice, or by several managers at once, and nothing runs
+// twice.
 // Threading: [loop].
 #pragma once
 

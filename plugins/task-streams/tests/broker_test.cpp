@@ -1,4 +1,5 @@
-// Two managers in virtual time. The test is the client and the node.
+// Tests how streams to tasks pass through two managers, in virtual time. The test plays the client
+// and the node.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -140,7 +140,8 @@ void Collector::Tick() {
   if (outdated_nodes_.empty()) AdaptInterval();
 }
 
-// The state of a service depends on the notices about its volumes.
+// Asks local-volumes for its notices, such as that a service runs without its data. They affect the
+// state that the metrics show for a service.
 void Collector::AskForNotices() {
   using Notices = swarmd::v1::ListVolumeNoticesResponse;
   if (!usage_metrics_ || !own_channel_ || std::exchange(notices_requested_, true)) return;

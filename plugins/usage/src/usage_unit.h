@@ -1,4 +1,5 @@
-// The plugin's unit. It makes a Collector available through RPC and to other components.
+// The plugin's unit. It makes the CPU and memory usage that its Collector gathers available through
+// RPC and to other components.
 #pragma once
 
 #include <memory>

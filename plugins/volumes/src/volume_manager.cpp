@@ -51,7 +51,7 @@ bool HasNodePlugin(const Reader& reader, const std::string& node_id, const std::
                              [&driver](const auto& info) { return info.plugin_name() == driver; });
 }
 
-// Returns whether another node has the multi-node volume under the same plugin ID. This happens
+// Returns whether another node has the multi-node volume under the same CSI node ID. This happens
 // when a machine has joined again as a new node.
 bool SharesNodeId(const pb::Volume& volume, const std::string& node_id,
                   const std::string& csi_node_id) {
@@ -153,7 +153,8 @@ void VolumeManager::Continue(const RunPtr& run) {
                              controllers_.MayAttach(run->volume->spec().driver().name()));
   if (step.action == Action::kNone) return run->End();
   run->missing_secret = {};
-  // Check before calling the plugin, whose answer could otherwise not be stored.
+  // Volumes must not change while a manager is a Docker Engine that is too old for them. Check that
+  // before calling the plugin, whose answer could otherwise not be stored.
   if (const Status may = generation::CheckVolumesMayChange(*view, self_); !may.ok()) {
     return Fail(run, {}, may);
   }

@@ -47,7 +47,8 @@ Status WriteEviction(Transaction& tx, const std::string& volume_id, const std::s
   const TaskPtr task = tx.GetTask(task_id);
   if (!task || !NeedsEviction(*task)) return Status::Ok();
   auto ended = std::make_shared<Task>(*task);
-  // Set the observed state, so that the service's restart policy decides what follows.
+  // Set the task's state rather than its desired state, so that the service's restart policy
+  // decides what follows.
   ended->status.state = pb::REJECTED;
   ended->status.message = "task rejected by volume enforcer";
   ended->status.err = "attached to volume which is being drained";

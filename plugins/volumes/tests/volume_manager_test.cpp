@@ -237,7 +237,7 @@ TEST_F(VolumeManagerTest, DeletesAVolumeWhoseStorageWasNeverCreated) {
   AddVolume("maybe", to_delete);
   EXPECT_FALSE(Get("maybe"));
   EXPECT_THAT(storage_.calls(), ElementsAre("m1: CreateVolume", "m1: DeleteVolume"))
-      << "an answer may have been lost";
+      << "CreateVolume is repeated, because an earlier answer may have been lost";
   storage_.refuse = [](const std::string&, const std::string& method) {
     return method == "CreateVolume" ? Status(Code::kInvalidArgument, "no such pool") : Status();
   };
@@ -299,7 +299,7 @@ TEST_F(VolumeManagerTest, ANodeWithoutThePluginIsNamed) {
   EXPECT_THAT(Places("v"), ElementsAre("bare PUBLISHED"));
 }
 
-// The storage was created, but the leader that requested it never got the answer.
+// The storage was attached, but the leader that requested that never got the answer.
 TEST_F(VolumeManagerTest, ANewLeaderContinues) {
   Start();
   network_.hold = true;

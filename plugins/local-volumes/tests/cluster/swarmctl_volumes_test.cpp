@@ -26,6 +26,7 @@ class SwarmctlVolumesTest : public testing::Test {
     if (const auto why = TestCluster::NoHosts()) GTEST_SKIP() << *why;
   }
 
+  // `version3` selects defaults 3 instead of defaults 2.
   void StartCluster(int managers, bool version3 = true) {
     cluster_.defaults() = {
         .version2 = !version3,
@@ -79,7 +80,8 @@ class SwarmctlVolumesTest : public testing::Test {
     return false;
   }
 
-  // Runs the command in backticks that has `part`, with its placeholders filled in.
+  // Finds the command in backticks in `text` that contains `part`, and runs it, with its
+  // placeholders filled in.
   std::string RunHint(const std::string& text, const std::string& part) {
     const auto at = text.find(part);
     EXPECT_NE(at, std::string::npos) << "no " << part << " in: " << text;
