@@ -272,7 +272,7 @@ TEST_F(LocalVolumesTest, TwoExecutorsShareANewVolume) {
   EXPECT_EQ(second.tasks["b"].updates.at(0).spec().container().mounts(0).source(), "/disk/db");
 }
 
-TEST_F(LocalVolumesTest, ATaskWaitsUntilItsProgramHasAskedForVolumes) {
+TEST_F(LocalVolumesTest, ATaskWaitsUntilItsExecutorSaysWhetherItUsesNodeVolumes) {
   first.Add("db");
   second.uses_volumes = Status(Code::kUnavailable, "no answer yet");
   rig.Change(User("t", "db", "second"));
@@ -282,7 +282,7 @@ TEST_F(LocalVolumesTest, ATaskWaitsUntilItsProgramHasAskedForVolumes) {
   EXPECT_EQ(second.tasks["t"].updates.at(0).spec().container().mounts(0).source(), "/disk/db");
 }
 
-TEST_F(LocalVolumesTest, AProgramThatKeepsItsOwnVolumesBorrowsNone) {
+TEST_F(LocalVolumesTest, AnExecutorThatKeepsItsOwnVolumesBorrowsNone) {
   first.Add("db");
   second.uses_volumes = Status(Code::kUnavailable, "no answer yet");
   rig.Change(User("early", "db", "second"));
@@ -310,7 +310,7 @@ TEST_F(LocalVolumesTest, ANewVolumeGoesOnlyToAnExecutorThatReadsIt) {
   EXPECT_TRUE(first.kept.empty() && first.sides.empty());
 }
 
-TEST_F(LocalVolumesTest, OnlyNewDefaultsWaitForAnExecutorThatMayHaveTheData) {
+TEST_F(LocalVolumesTest, OnlyDefaults3WaitForAnExecutorThatMayHaveTheData) {
   second.down = true;
   rig.Change(User("before", "a"));
   EXPECT_EQ(StatusOf("before").state(), pb::RUNNING);
@@ -321,7 +321,7 @@ TEST_F(LocalVolumesTest, OnlyNewDefaultsWaitForAnExecutorThatMayHaveTheData) {
   EXPECT_EQ(StatusOf("after").state(), pb::RUNNING);
 }
 
-TEST_F(LocalVolumesTest, ATaskKeepsItsKindOfVolumesAcrossNewDefaultsAndARestart) {
+TEST_F(LocalVolumesTest, OnlyTasksFromAfterDefaults3GetSlotVolumesAlsoAfterARestart) {
   rig.Change(User("before", ""));
   UseDefaultsVersion3();
   pb::Task job = User("job", "");
@@ -386,7 +386,7 @@ TEST_F(LocalVolumesTest, ANewDatabaseGetsNoSecondServerEvenAfterARestartOfTheAge
   EXPECT_EQ(StatusOf("two").state(), pb::RUNNING);
 }
 
-TEST_F(LocalVolumesTest, OnlyOneStackOrALabelSharesADatabase) {
+TEST_F(LocalVolumesTest, ADatabaseIsSharedOnlyWithinAStackOrWithTheSharedLabel) {
   UseDefaultsVersion3();
   AddDatabase("db", FolderProbe::NESTED);
   EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_db")), "runs");

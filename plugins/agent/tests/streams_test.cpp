@@ -135,7 +135,7 @@ TEST_F(StreamsTest, ACommandGetsItsInputAndOutlastsTheSession) {
   EXPECT_TRUE(call.frames[3].has_outcome());
 }
 
-TEST_F(StreamsTest, OutputWaitsInTheTaskForCredit) {
+TEST_F(StreamsTest, OutputIsReadFromTheTaskOnlyWithFlowControlCredit) {
   ASSERT_NO_FATAL_FAILURE(StartListener());
   Attached& call = Order();
   TaskSide& side = controller.sides.at(0);

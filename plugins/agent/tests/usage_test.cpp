@@ -148,7 +148,7 @@ TEST_F(UsageReporterTest, ReportsDoNotPileUpForASlowLeader) {
   EXPECT_EQ(leader_->reports.size(), 1U);
 }
 
-TEST(MachineSampleTest, ALimitOfAnEnclosingControlGroupCounts) {
+TEST(MachineSampleTest, TheLimitOfAnEnclosingCgroupCounts) {
   Simulation simulation(1);
   FileSystem& files = simulation.AddMachine("m").runtime().files();
   for (const char* folder :

@@ -182,7 +182,7 @@ TEST_F(PinsTest, TheRollbackOfAServiceReturnsToItsImage) {
   EXPECT_EQ(Start("m1", "v3"), "v1");
 }
 
-TEST_F(PinsTest, AReturnPastFailedVersionsGetsTheImageOfTheLastVersionThatRan) {
+TEST_F(PinsTest, ARollbackPastFailedVersionsGetsTheImageThatLastRan) {
   Start("m1", "v1");
   api::ServiceVersions versions;
   *versions.add_specs() = world_.Service("web")->spec();
@@ -283,7 +283,7 @@ TEST_F(PinsTest, TheRegistryChoosesAmongTheDigestsOfAnEnginesImage) {
   EXPECT_EQ(Ask(AddTask("w1")), "old index");
 }
 
-TEST_F(PinsTest, DockerEnginesAndEarlierReleasesFollowNoPins) {
+TEST_F(PinsTest, DockerEnginesAndEarlierReleasesIgnorePins) {
   const auto has_such_a_node = [this](const std::string& release) {
     world_.Write([&](Transaction& tx) {
       auto node = std::make_shared<pb::Node>();

@@ -267,7 +267,7 @@ TEST_F(DataRulesTest, AnEmptyReadOnlyFolderDoesNotPreventAFailover) {
   for (const char* id : {"empty", "emptied"}) EXPECT_THAT(Place(id), testing::AnyOf("n2", "n3"));
 }
 
-TEST_F(DataRulesTest, AShareTiesOnlyToTheNodesThatHaveMountedIt) {
+TEST_F(DataRulesTest, ANetworkShareLimitsATaskToTheNodesThatHaveMountedIt) {
   AddOnN1("web", {"/mnt/share"}, AsBind);
   FolderProbe share = Probe("share");
   share.set_shared(true);

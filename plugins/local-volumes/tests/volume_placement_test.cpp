@@ -7,7 +7,7 @@ namespace {
 
 const auto kElsewhere = testing::AnyOf("n2", "n3");
 
-TEST_F(LocalVolumesTest, AnUpdateStaysOnABusyNodeThatItsPredecessorFills) {
+TEST_F(LocalVolumesTest, AnUpdatedTaskStaysWithItsDataAlthoughTheOldTaskFillsTheNode) {
   Start(2);
   AddOnN1("db", {"data"}, [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_resources()->mutable_reservations()->set_memory_bytes(80);
@@ -205,7 +205,7 @@ TEST_F(LocalVolumesTest, VolumesOfOneTaskComeTogether) {
   for (const char* id : {"a", "b", "both"}) EXPECT_EQ(Place(id), "n2") << id;
 }
 
-TEST_F(LocalVolumesTest, AMoveRestartsATaskThatNeverRestarts) {
+TEST_F(LocalVolumesTest, AMoveRestartsATaskDespiteTheRestartConditionNone) {
   Start(2);
   AddOnN1("db", {"data"}, [](auto& spec) { spec.mutable_task()->mutable_restart(); });
   EXPECT_THAT(Move("data", "n1"), HasSubstr("it is there already"));
