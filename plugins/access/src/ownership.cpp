@@ -101,8 +101,6 @@ std::string Ownership::ReservingStackOf(std::string_view name, std::string_view 
   return "";
 }
 
-// Returns whether a template after `beginning` could complete another stack's name. A template can
-// produce any text.
 bool Ownership::MayMatchOtherStack(std::string_view beginning, std::string_view stack) const {
   stacks();
   const std::string lower = base::ToLower(beginning);

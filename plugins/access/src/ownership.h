@@ -57,6 +57,8 @@ class Ownership {
   // stacks qualify, `asking` (the requesting stack) is preferred.
   std::string StackForNew(std::string_view name, const std::string& asking,
                           std::string_view separators) const;
+  // Returns whether a template after `beginning` could complete another stack's name. A template
+  // can produce any text.
   bool MayMatchOtherStack(std::string_view beginning, std::string_view stack) const;
   const std::set<std::string>& stacks() const;
   // Returns the stack patterns of all deployers' grants.

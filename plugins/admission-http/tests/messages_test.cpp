@@ -58,7 +58,7 @@ TEST(AdmissionAnswerTest, OnlyAClearYesAllows) {
               HasSubstr("64 KiB"));
 }
 
-TEST(AdmissionAnswerTest, ACorruptedApprovalNeverRefusesOrBothFailsAndWarns) {
+TEST(AdmissionAnswerTest, ACorruptedApprovalIsNoRefusalAndAFailureHasNoWarnings) {
   std::mt19937 random(1);
   for (int run = 0; run < 3000; ++run) {
     std::string body = R"({"allowed":true,"reason":"a","warnings":["b",""]})";

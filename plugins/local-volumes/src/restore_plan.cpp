@@ -148,8 +148,8 @@ Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& 
     if (!moves && WasReported(model))
       target.mutable_volume()->set_executor(model.volume().executor());
     Copy staged = StagingFor(tx, target, plan, now);
-    // The files at that path on another machine are not an earlier state of this folder, so they
-    // must not expire.
+    // After the exchange, `staged` holds the files that the new node had at the folder's path. They
+    // are not an older version of the restored folder, so they must not expire.
     if (moves && IsFolder(target)) staged.clear_expires_at();
     *staged.mutable_volume()->mutable_size() =
         request.restored(static_cast<int>(plan.staged.size())).volume().size();

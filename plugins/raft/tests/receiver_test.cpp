@@ -85,13 +85,16 @@ TEST_F(ReceiverTest, LargeSnapshotsAreParsedOnAnotherThread) {
   EXPECT_THAT(stream_->outcome->message(), HasSubstr("part for the store is damaged"));
 }
 
-TEST_F(ReceiverTest, TheMembersOfASnapshotAreThoseOfItsDataAlsoAfterARestart) {
+// A Docker Engine writes a later list of voters into a snapshot's metadata. Here that list has only
+// this member, while the data lists three. The receiver must use the three, so it cannot elect
+// itself.
+TEST_F(ReceiverTest, TheMembersInASnapshotsDataOverrideItsMetadataAlsoAfterARestart) {
   const RaftId self = rig_.IdOf(0);
-  consensus::Membership then;
+  consensus::Membership in_data;
   for (const RaftId id : {self, RaftId(8), RaftId(9)})
-    then.members[id.value()].set_raft_id(id.value());
+    in_data.members[id.value()].set_raft_id(id.value());
   const Snapshot patched{
-      {Index(100), Term(9)}, {.voters = {self}}, MakePayload(consensus::SnapshotHead(then, 0))};
+      {Index(100), Term(9)}, {.voters = {self}}, MakePayload(consensus::SnapshotHead(in_data, 0))};
   SnapshotPieces pieces({.type = MessageType::kSnapshot,
                          .to = self,
                          .from = RaftId(9),

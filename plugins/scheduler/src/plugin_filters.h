@@ -15,8 +15,8 @@ namespace swarm::scheduler {
 // One filter, and which of its functions are too slow to be called for now.
 struct PluginFilter {
   PlacementFilter* filter;
-  Patience judge_for_budget;  // times JudgeFor
-  Patience judge_budget;      // times Judge
+  Patience judge_for_budget;  // the time budget for calls of JudgeFor
+  Patience judge_budget;      // the time budget for calls of Judge
   bool judge_for_paused = false;
   bool judge_paused = false;
 };

@@ -121,7 +121,8 @@ bool RunsOnlyWithoutOverlay(const pb::ServiceSpec& spec, const ClusterFacts& clu
   const ExecutorNeed need = NeedOf(spec, cluster);
   const NodeList nodes = WithExecutor(AllowedNodes(spec, cluster), need);
   if (nodes.empty() || constraint::UsesIngress(spec)) return false;
-  // A process without a network would listen on all addresses of its machine.
+  // If this returns true, the caller removes the service's network. A plain process would then
+  // listen on all addresses of its machine, so return false if the task may run as a process.
   const bool may_be_process =
       need.name() == "process" || std::ranges::any_of(nodes, [&need](const pb::Node* node) {
         const bool other_executor = need.name() == "docker" || need.name() == "oci";

@@ -267,7 +267,7 @@ TEST_F(UnpackTest, ReadsEveryMemberOfGzipAndRefusesDamage) {
   EXPECT_THAT(unpack(packed + std::string(100, '\0')), Succeeds());
 }
 
-// On arm64, ISA-L before 2.32 mistakes a block that ends just behind the output buffer for the last
+// On arm64, ISA-L before 2.32 mistakes a block that ends just past the output buffer for the last
 // block, if it checks the trailer itself.
 TEST_F(UnpackTest, ReadsGzipWhoseBlockEndsJustBehindTheBuffer) {
   const std::string noise = Noise(20'000, 1);

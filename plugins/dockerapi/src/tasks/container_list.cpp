@@ -174,7 +174,8 @@ class ContainerListing {
     engine_request_.query.emplace("filters", base::WriteJson(filters));
   }
 
-  // Returns a failure of the node's only engine with the same text that tunnelled requests get.
+  // Returns a failure of the node's only engine with the same text as for requests that are passed
+  // straight to the engine.
   Status EngineFailure(const Status& status) const {
     if (!api_.engines.only_own()) return status;
     const std::string& socket = api_.engines.own()->endpoint().address.path;
