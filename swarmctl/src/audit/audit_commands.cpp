@@ -77,14 +77,10 @@ std::string UserOf(const api::AuditRecord& record) {
 // Returns the lookup that turns the IDs of networks and nodes in a record into names. It fetches
 // the names from the managers at its first use.
 changes::Hints HintsFrom(Client& client) {
-  using Names = std::optional<std::map<std::string, std::string>>;
   // All copies of the lookup share the names.
-  return {[&client, shared = std::make_shared<Names>()](const std::string& id) {
-    Names& names = *shared;
-    if (!names) names = NamesById(client);
-    const auto [name, is_new] = names->try_emplace(id);
-    if (is_new) name->second = NameInAuditLog(client, id);
-    return name->second;
+  return {[&client, names = std::make_shared<std::optional<NamesById>>()](const std::string& id) {
+    if (!*names) names->emplace(client);
+    return (*names)->Find(id);
   }};
 }
 

@@ -11,39 +11,54 @@
 
 namespace swarm::ctl {
 
-// Waits only briefly for the answer and ignores failures, because histories must be readable
-// without a leader. `method` is as for Client::CallService.
-template <class Response, class Request>
-Response AskBriefly(Client& client, const std::string& method, Request request) {
-  const auto answer = client.Begin(method, Payload::Of(std::move(request)));
-  if (!answer.ok() || !(*answer)->Wait(std::chrono::seconds(2))) return {};
-  const Result<Payload> reply = (*answer)->Take();
-  if (!reply.ok()) return {};
-  const auto response = reply->As<Response>();
-  return response.ok() ? **response : Response();
-}
+// Histories must be readable without a leader. So this class ignores failures, waits only briefly
+// for each answer, and stops asking the audit log after its first timeout.
+class NamesById {
+ public:
+  explicit NamesById(Client& client) : client_(client) {
+    const auto networks =
+        Ask<pb::ListNetworksResponse>("Control/ListNetworks", pb::ListNetworksRequest());
+    for (const pb::Network& network : networks.networks())
+      names_[network.id()] = network.spec().annotations().name();
+    const auto nodes = Ask<pb::ListNodesResponse>("Control/ListNodes", pb::ListNodesRequest());
+    for (const pb::Node& node : nodes.nodes()) names_[node.id()] = node.description().hostname();
+  }
 
-inline std::map<std::string, std::string> NamesById(Client& client) {
-  std::map<std::string, std::string> out;
-  const auto networks = AskBriefly<pb::ListNetworksResponse>(client, "Control/ListNetworks",
-                                                             pb::ListNetworksRequest());
-  for (const pb::Network& network : networks.networks())
-    out[network.id()] = network.spec().annotations().name();
-  const auto nodes =
-      AskBriefly<pb::ListNodesResponse>(client, "Control/ListNodes", pb::ListNodesRequest());
-  for (const pb::Node& node : nodes.nodes()) out[node.id()] = node.description().hostname();
-  return out;
-}
+  // Looks up a removed network or node in the audit log. Returns "" if the name is unknown.
+  std::string Find(const std::string& id) {
+    const auto [name, is_new] = names_.try_emplace(id);
+    if (!is_new || timed_out_) return name->second;
+    swarmd::v1::ListRecordsRequest request;
+    request.set_object(id);
+    request.set_changes(true);
+    request.set_limit(1);
+    const auto found =
+        Ask<swarmd::v1::ListRecordsResponse>("/swarmd.v1.Audit/ListRecords", std::move(request));
+    if (!found.records().empty()) name->second = found.records(0).name();
+    return name->second;
+  }
 
-// Returns the name of a network or node that has been removed, or "" if the audit log lacks it.
-inline std::string NameInAuditLog(Client& client, const std::string& id) {
-  swarmd::v1::ListRecordsRequest request;
-  request.set_object(id);
-  request.set_changes(true);
-  request.set_limit(1);
-  const auto found = AskBriefly<swarmd::v1::ListRecordsResponse>(
-      client, "/swarmd.v1.Audit/ListRecords", std::move(request));
-  return found.records().empty() ? "" : found.records(0).name();
-}
+  // The existing networks and nodes, and the IDs that were passed to Find.
+  const std::map<std::string, std::string>& all() const { return names_; }
+
+ private:
+  template <class Response, class Request>
+  Response Ask(const std::string& method, Request request) {
+    const auto answer = client_.Begin(method, Payload::Of(std::move(request)));
+    if (!answer.ok()) return {};
+    if (!(*answer)->Wait(std::chrono::seconds(2))) {
+      timed_out_ = true;
+      return {};
+    }
+    const Result<Payload> reply = (*answer)->Take();
+    if (!reply.ok()) return {};
+    const auto response = reply->As<Response>();
+    return response.ok() ? **response : Response();
+  }
+
+  Client& client_;
+  std::map<std::string, std::string> names_;
+  bool timed_out_ = false;
+};
 
 }  // namespace swarm::ctl

@@ -34,20 +34,18 @@ Status ShowStackHistory(Invocation& run) {
     ShowJson(run, releases);
     return Status::Ok();
   }
-  auto names = NamesById(run.client);
+  NamesById names(run.client);
   for (const Release& release : releases) {
     for (const auto& [name, service] : release.services()) {
-      for (const auto& use : service.spec().task().networks()) {
-        if (names.contains(use.target())) continue;
-        names[use.target()] = NameInAuditLog(run.client, use.target());
-      }
+      for (const auto& use : service.spec().task().networks()) names.Find(use.target());
     }
   }
   std::vector<std::vector<std::string>> rows;
   std::vector<std::vector<std::string>> details;
   const Release* before = nullptr;
   for (const Release& release : releases) {
-    details.push_back(rollout::DetailsOfRelease(std::exchange(before, &release), release, names));
+    details.push_back(
+        rollout::DetailsOfRelease(std::exchange(before, &release), release, names.all()));
     google::protobuf::Timestamp time;
     time.set_seconds(release.created_at().seconds());
     rows.push_back({std::to_string(release.number()), AbsoluteTime(time), release.user(),
