@@ -145,11 +145,13 @@ Status BackupRestorer::CheckNotInUse(const std::string& folder) {
 }
 
 // Returns the node IDs that this machine may have after the restore. A machine without a
-// certificate takes the first ID: that of `former`, or a new ID if `former` is null.
+// certificate takes the first ID: that of `namesake`, the backup's manager with this machine's
+// hostname, or a new ID if `namesake` is null.
 std::vector<std::string> BackupRestorer::CandidateNodeIds(const pb::StoreSnapshot& objects,
-                                                          const pb::Node* former,
+                                                          const pb::Node* namesake,
                                                           const std::string& state_dir) {
-  std::vector<std::string> ids = {former ? former->id() : NewId(*context_.runtime().NewRandom())};
+  std::vector<std::string> ids = {namesake ? namesake->id()
+                                           : NewId(*context_.runtime().NewRandom())};
   for (const pb::Node& node : objects.nodes()) {
     if (IsManager(node)) ids.push_back(node.id());
   }
@@ -194,8 +196,8 @@ Status BackupRestorer::WriteManager(const IdentityRequest& request, Contents con
   if (cluster == objects.clusters().end()) return {Code::kDataLoss, "the backup holds no cluster"};
   pb::Node* namesake = FindManagerNamed(&objects, context_.node().hostname);
   const bool empty_disk = fetched != nullptr || !files_.Exists(request.state_dir + "/worker");
-  // A machine with an empty disk becomes a new node: the former node's labels and volumes belong to
-  // the lost disk, which may come back.
+  // With defaults 3, a machine with an empty disk does not take the ID of the manager with its
+  // hostname: that manager's labels and volumes belong to the lost disk, which may come back.
   const bool is_new = empty_disk && defaults::KeepsData(defaults::DefaultsOf(&*cluster));
   const std::vector<std::string> managers =
       CandidateNodeIds(objects, is_new ? nullptr : namesake, request.state_dir);

@@ -35,7 +35,7 @@ class BackupRestorer final : public Provides<Restorer>, public RemoteRestorer {
   Status WriteManager(const IdentityRequest& request, Contents contents, const std::string& former,
                       const FetchedState* fetched = nullptr);
   std::vector<std::string> CandidateNodeIds(const pb::StoreSnapshot& objects,
-                                            const pb::Node* former, const std::string& state_dir);
+                                            const pb::Node* namesake, const std::string& state_dir);
   void DropOrWarnOfLabels(const pb::Cluster& cluster, pb::Node* node);
   Status UndoRestore(const std::string& state_dir, const std::string& former);
 

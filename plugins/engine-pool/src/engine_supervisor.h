@@ -65,6 +65,7 @@ class EngineSupervisor : public std::enable_shared_from_this<EngineSupervisor> {
 
   Dependencies& dependencies_;
   const std::string address_;
+  // The random ID that this node wrote into the engine's record when it became the engine's host.
   const std::string claim_;
   const Logger logger_;
   SupervisionState state_;

@@ -1,18 +1,20 @@
 // Encodes the sites (hosts with their routes) as entries of HAProxy's single map. A lookup finds
 // the longest key that is a prefix of the given text. Keys that begin with a colon are internal: no
-// request's host and path match them.
+// request's host and path match them. _PATH is the route's path, and _STRIPPED is the prefix that
+// is removed from requests, each after a literal underscore. ValueOf lists the FLAGS.
 //
 //   shop.test/api/                PORT:HOST:SERVICE:BACKEND:FLAGS:RATE:_PATH:_STRIPPED:REDIRECT
 //   :account                      the thumbprint of the ACME account's key
 //   :trusted                      the names of the trusted services, with commas, in base64
-//   :passes/HOST/                 the application answers challenges
-//   :spelling/HOST/path/          _PATH if that route is protected, or else "open"
-//   :SERVICE/login/DIGEST
-//   :SERVICE/allow/8/C000         the length and the beginning of an address in hexadecimal digits
-//   :SERVICE/header/NAME/         its value in base64, or "-"
-//   :SERVICE/tasks/               the number of tasks, for sticky sessions
-//   :SERVICE/pick/N/              the end of task N's address, such as 0.7
-//   :SERVICE/task/0.7/            0.7, if a task's address ends like that
+//   :passes/HOST/                 1, if the host's ACME challenges are passed to the application
+//   :spelling/HOST/path/          _PATH if the route with this lower-case path is protected, or
+//   else
+//                                 "open". Used to refuse other spellings, such as //admin
+//   :SERVICE/login/DIGEST         1, if DIGEST is the SHA-256 of an accepted login and the
+//   service's ID :SERVICE/allow/8/C000         the length and the beginning of an address in
+//   hexadecimal digits :SERVICE/header/NAME/         its value in base64, or "-" :SERVICE/tasks/
+//   the number of tasks, for sticky sessions :SERVICE/pick/N/              the end of task N's
+//   address, such as 0.7 :SERVICE/task/0.7/            0.7, if a task's address ends like that
 //
 // Threading: [any]; pure functions.
 #pragma once

@@ -156,7 +156,7 @@ TEST_F(PinsTest, OnlyAChangedImageOrAForcedUpdateResolvesTheTagAgain) {
   EXPECT_TRUE(services::kImagePins.Keys(*world_.view()).empty());
 }
 
-TEST_F(PinsTest, ASlotThatFailedUpdatesHaveNotReachedKeepsItsImage) {
+TEST_F(PinsTest, ASlotKeepsItsImageIfFailedUpdatesDidNotReachIt) {
   const std::string old = AddTask("m1");
   world_.EditTask(old, [](Task& task) { task.desired_state = pb::RUNNING; });
   Ask(old, "v1");

@@ -14,7 +14,8 @@ namespace {
 
 using privileges::AddressedPort;
 
-// A short range stands for many ports, and each takes memory before a manager can refuse it.
+// A range such as 1-65535 stands for many ports, and each takes memory before a manager can refuse
+// it.
 constexpr std::size_t kMaxPorts = 100'000;
 
 // Converts a port, except for its published number.

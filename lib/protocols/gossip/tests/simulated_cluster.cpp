@@ -63,37 +63,37 @@ void SimulatedMember::Leave() {
   participant_->Leave([this] { left_ = true; });
 }
 
-void SimulatedMember::Attach(const std::string& id) {
-  own_[id];
-  participant_->Attach(id);
+void SimulatedMember::Attach(const std::string& network_id) {
+  own_[network_id];
+  participant_->Attach(network_id);
 }
 
-void SimulatedMember::Detach(const std::string& id) {
-  own_.erase(id);
-  reported_.erase(id);
-  participant_->Detach(id);
+void SimulatedMember::Detach(const std::string& network_id) {
+  own_.erase(network_id);
+  reported_.erase(network_id);
+  participant_->Detach(network_id);
 }
 
-void SimulatedMember::Put(const std::string& id, const std::string& table, const std::string& key,
-                          const std::string& value) {
-  own_[id][{table, key}] = value;
-  participant_->Put({id, table, key, value, ""});
+void SimulatedMember::Put(const std::string& network_id, const std::string& table,
+                          const std::string& key, const std::string& value) {
+  own_[network_id][{table, key}] = value;
+  participant_->Put({network_id, table, key, value, ""});
 }
 
-void SimulatedMember::Remove(const std::string& id, const std::string& table,
+void SimulatedMember::Remove(const std::string& network_id, const std::string& table,
                              const std::string& key) {
-  own_[id].erase({table, key});
-  participant_->Remove(id, table, key);
+  own_[network_id].erase({table, key});
+  participant_->Remove(network_id, table, key);
 }
 
-const RecordHashes& SimulatedMember::Told(const std::string& id) const {
+const RecordHashes& SimulatedMember::ReportedRecords(const std::string& network_id) const {
   static const RecordHashes none;
-  const auto found = reported_.find(id);
+  const auto found = reported_.find(network_id);
   return found == reported_.end() ? none : found->second;
 }
 
 bool SimulatedMember::Knows(const Record& record) const {
-  const RecordHashes& told = Told(record.network);
+  const RecordHashes& told = ReportedRecords(record.network);
   const auto found = told.find(KeyHashOf(record));
   return found != told.end() && found->second == HashOfText(record.value);
 }
@@ -152,24 +152,24 @@ std::map<std::string, RecordHashes> SimulatedCluster::WrittenRecords() const {
 }
 
 std::string SimulatedCluster::DescribeMismatch(SimulatedMember& member,
-                                               const std::string& id) const {
+                                               const std::string& network_id) const {
   std::map<std::string, const SimulatedMember*> by_name;
   for (const auto& other : members_) {
     if (IsActive(*other) && other.get() != &member) by_name[other->name] = other.get();
   }
-  for (const Record& record : member->RecordsOf(id)) {
+  for (const Record& record : member->RecordsOf(network_id)) {
     const std::string name = record.owner + "/" + record.table + "/" + record.key;
     const auto owner = by_name.find(record.owner);
     if (owner == by_name.end()) return name + " has no owner";
-    const auto own = owner->second->own().find(id);
+    const auto own = owner->second->own().find(network_id);
     if (own == owner->second->own().end()) return name + " is of one who is not there";
     if (!own->second.contains({record.table, record.key})) return name + " is not there";
   }
   for (const auto& [name, other] : by_name) {
-    const auto own = other->own().find(id);
+    const auto own = other->own().find(network_id);
     if (own == other->own().end()) continue;
     for (const auto& [place, value] : own->second) {
-      if (!member.Knows({id, place.first, place.second, value, name})) {
+      if (!member.Knows({network_id, place.first, place.second, value, name})) {
         return name + "/" + place.first + "/" + place.second + " is missing";
       }
     }
@@ -199,7 +199,7 @@ bool SimulatedCluster::AllAgree(std::string* why) const {
                      std::to_string(there) + " members");
     }
     for (const auto& [id, own] : member->own()) {
-      const std::size_t known = member->Told(id).size() + own.size();
+      const std::size_t known = member->ReportedRecords(id).size() + own.size();
       if (known == written[id]) continue;
       if (why == nullptr) return false;
       return differs(member->name + " knows " + std::to_string(known) + " of " +
@@ -211,7 +211,7 @@ bool SimulatedCluster::AllAgree(std::string* why) const {
   for (const auto& member : members_) {
     if (!IsActive(*member)) continue;
     for (const auto& [id, own] : member->own()) {
-      for (const auto& [place, value] : member->Told(id)) {
+      for (const auto& [place, value] : member->ReportedRecords(id)) {
         const auto found = truth.at(id).find(place);
         if (found == truth.at(id).end() || found->second != value) {
           return differs(member->name + " has an old record of " + id);

@@ -37,16 +37,16 @@ class SimulatedMember final : public ParticipantEvents {
   Participant& operator*() { return *participant_; }
   Participant* operator->() { return participant_.get(); }
 
-  void Attach(const std::string& id);
-  void Detach(const std::string& id);
-  void Put(const std::string& id, const std::string& table, const std::string& key,
+  void Attach(const std::string& network_id);
+  void Detach(const std::string& network_id);
+  void Put(const std::string& network_id, const std::string& table, const std::string& key,
            const std::string& value);
-  void Remove(const std::string& id, const std::string& table, const std::string& key);
+  void Remove(const std::string& network_id, const std::string& table, const std::string& key);
 
   // Returns the records that this member has written, by network.
   const std::map<std::string, OwnRecords>& own() const { return own_; }
   // Returns the network's records, as events have reported them to this member.
-  const RecordHashes& Told(const std::string& id) const;
+  const RecordHashes& ReportedRecords(const std::string& network_id) const;
   bool Knows(const Record& record) const;
 
   void OnRecord(const Record& record) override;
@@ -106,7 +106,7 @@ class SimulatedCluster {
   // Returns the records that the running members have written.
   std::map<std::string, RecordHashes> WrittenRecords() const;
   // Describes a record that the member wrongly has or lacks.
-  std::string DescribeMismatch(SimulatedMember& member, const std::string& id) const;
+  std::string DescribeMismatch(SimulatedMember& member, const std::string& network_id) const;
 
   Simulation simulation_;
   SimulatedNetwork network_;

@@ -68,7 +68,9 @@ struct ServiceTasks {
   // For a service that is not a job: how many tasks have completed, by slot or node.
   std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> completed_slots;
   std::set<TaskPtr, NewestFirst> failed;
-  std::set<TaskPtr, NewestFirst> stopped;   // shut down without failing; only with limited restarts
+  // Tasks that were shut down without failing, if their restart policy never restarts them or
+  // limits the attempts. Omits the tasks of jobs.
+  std::set<TaskPtr, NewestFirst> stopped;
   std::set<TaskPtr, NewestFirst> unplaced;  // the scheduler has said why it finds no node
   std::set<TaskPtr, NewestFirst> unready;   // see reasons::IsUnready
   std::uint64_t awaiting_port = 0;
