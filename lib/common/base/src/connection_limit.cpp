@@ -70,7 +70,8 @@ struct ConnectionLimit::State {
   std::size_t count = 0;
   std::uint64_t last_number = 0;
   SteadyTime period_end{};
-  std::set<std::pair<std::string, std::string>> logged{};  // in this period
+  // The pairs of host and reason that were logged in this period.
+  std::set<std::pair<std::string, std::string>> logged{};
   std::uint64_t suppressed = 0;
 };
 

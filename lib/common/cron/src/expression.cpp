@@ -82,7 +82,8 @@ Result<Expression> Expression::Parse(std::string_view text) {
 }
 
 bool Expression::MatchesDay(CivilDay day) const {
-  const int weekday = (static_cast<int>(absl::GetWeekday(day)) + 1) % 7;  // absl: Monday is 0
+  // Abseil counts the weekdays from Monday, and cron counts them from Sunday.
+  const int weekday = (static_cast<int>(absl::GetWeekday(day)) + 1) % 7;
   const bool by_date = Has(days_, day.day());
   const bool by_weekday = Has(weekdays_, weekday);
   return either_day_ ? by_date || by_weekday : by_date && by_weekday;

@@ -10,8 +10,8 @@ namespace swarm::templates {
 struct Token {
   enum class Kind {
     kError,  // its text says what is wrong
-    kEnd,    // of the template
-    kText,   // outside of actions
+    kEnd,    // the end of the template
+    kText,   // text outside of actions
     kOpen,   // {{
     kClose,  // }}
     kSpace,
@@ -28,7 +28,7 @@ struct Token {
     kComplex,    // 1+2i
     kCharacter,  // 'a'
     kQuoted,
-    kRaw,      // in backquotes
+    kRaw,      // a string in backquotes
     kOther,    // any other character that can be printed
     kKeyword,  // only a marker: all later kinds are keywords, or the dot
     kDot,

@@ -54,7 +54,7 @@ std::string Hexadecimal(double value, std::optional<std::int64_t> precision) {
                                 static_cast<int>(std::min(*precision, kMostDigits)))
                 : std::to_chars(buffer, buffer + sizeof buffer, mantissa, std::chars_format::hex);
   std::string digits(buffer, std::find(buffer, end.ptr, 'p'));
-  if (digits.front() == '2') {  // rounded up
+  if (digits.front() == '2') {  // rounding has carried into the first digit
     digits.front() = '1';
     ++exponent;
   }

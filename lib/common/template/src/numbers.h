@@ -18,8 +18,8 @@ struct Flags {
   bool sharp = false;
   bool space = false;
   bool zero = false;
-  bool names = false;   // %+v
-  bool syntax = false;  // %#v
+  bool names = false;   // the verb is %+v, which prints the names of fields
+  bool syntax = false;  // the verb is %#v, which prints Go's syntax
 };
 
 struct Integer {

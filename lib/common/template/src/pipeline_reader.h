@@ -41,7 +41,8 @@ class Variables {
 
 class PipelineReader {
  public:
-  static constexpr int kMaxDepth = 100;  // of blocks and parentheses together
+  // The limit for the nesting of blocks and parentheses, counted together.
+  static constexpr int kMaxDepth = 100;
 
   // The state that a {{define}} block does not share with the text around it.
   struct Scope {

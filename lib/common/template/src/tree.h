@@ -20,11 +20,12 @@ struct Operand {
   enum class Kind { kDot, kNil, kConstant, kField, kVariable, kFunction, kPipeline, kChain };
   Kind kind = Kind::kDot;
   std::size_t offset = 0;
-  std::string_view text;            // kConstant: as it is written; kVariable, kFunction: its name
-  std::optional<Value> value;       // kConstant; none for a number that is too large
-  std::vector<std::string> fields;  // kField, kVariable, kChain
-  std::unique_ptr<Pipeline> inner;  // kPipeline: what is in the parentheses
-  std::unique_ptr<Operand> base;    // kChain: the function or pipeline that has the fields
+  // For kConstant, the constant as it is written. For kVariable and kFunction, the name.
+  std::string_view text;
+  std::optional<Value> value;       // set for kConstant, unless it is a number that is too large
+  std::vector<std::string> fields;  // set for kField, kVariable and kChain
+  std::unique_ptr<Pipeline> inner;  // for kPipeline, the content of the parentheses
+  std::unique_ptr<Operand> base;    // for kChain, the function or pipeline that has the fields
 };
 
 // A command calls its first operand with the other operands as arguments, if the first is callable.
@@ -49,11 +50,13 @@ struct Action {
   };
   Kind kind = Kind::kText;
   std::size_t offset = 0;
-  std::string_view text;             // kText
-  std::string name;                  // kTemplate
-  std::optional<Pipeline> pipeline;  // kOutput; kTemplate, unless it is given nothing
-  std::vector<Branch> branches;      // kIf, kWith: the first that applies is taken; kRange: one
-  std::vector<Action> otherwise;     // {{else}}
+  std::string_view text;  // set for kText
+  std::string name;       // set for kTemplate
+  // Set for kOutput, and for a kTemplate that passes an argument.
+  std::optional<Pipeline> pipeline;
+  // For kIf and kWith, the first branch whose condition holds is taken. kRange has one branch.
+  std::vector<Branch> branches;
+  std::vector<Action> otherwise;  // the body of {{else}}
 };
 
 // The templates by name. The text outside of all definitions is called "expansion".
@@ -64,7 +67,7 @@ inline constexpr std::string_view kRootName = "expansion";
 std::string Source(const Operand& operand);
 std::string Source(const Command& command);
 std::string Source(const Pipeline& pipeline);
-std::string Source(const Action& action);  // only of kText and kTemplate
+std::string Source(const Action& action);  // supports only kText and kTemplate
 
 // These return a position as messages name it: "expansion:2" and "expansion:2:14".
 std::string LineOf(std::string_view text, std::size_t offset);

@@ -342,7 +342,8 @@ class Description {
 
   const Hints& hints_;
   std::vector<std::string> lines_;
-  std::multimap<std::string, ElementChange> elements_;  // by key and identity
+  // The map's key is an element's Compose key and its identity, joined by a space.
+  std::multimap<std::string, ElementChange> elements_;
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 namespace swarm::changes {
 
 struct Element {
+  // Decides how a change of the element is worded. Each kind is followed by an example.
   enum class Kind : unsigned char {
     kListed,       // "ports: added 8080:80"
     kValue,        // "shm_size: 64M"

@@ -9,7 +9,7 @@ namespace swarm::classic {
 namespace {
 
 constexpr std::size_t kMaxExpressionLength = 1'000;
-constexpr std::int64_t kMaxRegexBytes = 1 << 18;  // of one regular expression, in bytes
+constexpr std::int64_t kMaxRegexBytes = 1 << 18;  // the memory limit of one regular expression
 
 bool IsLetter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }

@@ -14,8 +14,8 @@ constexpr std::size_t kMaxExpressions = 100;
 enum class Kind : unsigned char { kAffinity, kConstraint, kWhitelist };
 struct Source {
   Kind kind;
-  std::string_view label;   // a JSON list of expressions
-  std::string_view prefix;  // of an environment entry
+  std::string_view label;   // the label whose value is a JSON list of expressions
+  std::string_view prefix;  // the prefix of an environment entry that holds an expression
 };
 constexpr Source kSources[] = {
     {Kind::kAffinity, "com.docker.swarm.affinities", "affinity:"},

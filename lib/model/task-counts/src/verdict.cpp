@@ -68,7 +68,7 @@ std::pair<std::string, std::string> DescribeCrashLoop(const std::string& error) 
 struct SlotHistory {
   bool recovered = false;    // a later task runs or has completed
   bool live = false;         // some task runs or is starting
-  std::int64_t uptime = -1;  // of the task that has run longest, in seconds
+  std::int64_t uptime = -1;  // the longest time that a task has run, in seconds
   bool waits = false;        // a task is starting
   int recent_failures = 0;
 };

@@ -37,7 +37,7 @@ class LayerStack {
   bool OpenDownTo(std::size_t depth);
 
   base::Fd layers_folder_;        // empty once the lower layers are open
-  std::vector<base::Fd> layers_;  // the top first
+  std::vector<base::Fd> layers_;  // the top layer comes first
 };
 
 }  // namespace swarm::images::helper

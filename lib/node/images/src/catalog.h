@@ -103,7 +103,7 @@ class Catalog {
   struct Entry {
     ImagePtr image;
     std::vector<std::string> indexes;
-    std::map<std::string, Contents> contents;  // by index
+    std::map<std::string, Contents> contents;  // by the digest of the index
     WallTime last_used;
     std::size_t tasks = 0;
   };
@@ -126,9 +126,9 @@ class Catalog {
   std::mutex writing_;
   std::mutex notifying_;
   mutable std::mutex mutex_;                   // guards what follows
-  std::map<std::string, Entry> images_;        // by manifest
+  std::map<std::string, Entry> images_;        // by the manifest's digest
   std::map<std::string, Name> names_;          // each refers to an entry of images_
-  std::map<std::string, std::string> leases_;  // by task; each value is a key of images_
+  std::map<std::string, std::string> leases_;  // maps a task's ID to a key of images_
 };
 
 // Whether a task's id can be the name of a file.

@@ -77,7 +77,7 @@ Result<Configuration> ParseConfiguration(std::string_view text);
 
 // An entry of manifest.json in an archive of `docker save`.
 struct SavedImage {
-  std::string config;  // a path in the archive, as are the layers
+  std::string config;  // `config` and `layers` are paths in the archive
   std::vector<std::string> names;
   std::vector<std::string> layers;
 };

@@ -28,7 +28,7 @@ class Layers {
   // Where the archive of a layer is, or will be.
   struct Archive {
     std::string complete;
-    std::string partial;  // during its download
+    std::string partial;  // the archive's path during its download
   };
   class Unpacking;
 
@@ -87,7 +87,8 @@ class Layers::Unpacking {
   const std::shared_ptr<void> lock_;
   const std::vector<std::string> chain_ids_;
   const Archive archive_;
-  std::string folder_;  // if empty, there is nothing to remove
+  // The unfinished layer's folder, which is removed unless the layer gets recorded. May be empty.
+  std::string folder_;
   base::Fd progress_;
   std::unique_ptr<HelperProcess> process_;
 };

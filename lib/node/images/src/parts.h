@@ -42,7 +42,8 @@ struct Parts {
   Catalog catalog;
   Collector collector;
   Remote remote;
-  KeyedLocks downloading;  // downloads lock a digest, and imports an image's full name
+  // A download locks the blob's digest. An import locks the image's full name.
+  KeyedLocks downloading;
   Workers downloads;
 };
 

@@ -226,7 +226,8 @@ Status Pull::FetchAndUnpackLayers(const Image& image, const std::vector<Source>&
         });
   }
   const std::size_t count = image.chain_ids.size();
-  std::deque<std::unique_ptr<Layers::Unpacking>> begun;  // from layer i on
+  // The layers whose unpacking has begun. The first entry belongs to layer i.
+  std::deque<std::unique_ptr<Layers::Unpacking>> begun;
   for (std::size_t i = 0; i < count; ++i, begun.pop_front()) {
     while (begun.size() < std::min(kLayersAtOnce, count - i)) {
       SWARM_ASSIGN_OR_RETURN(auto next, BeginLayer(image, i + begun.size()));

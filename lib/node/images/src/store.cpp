@@ -424,9 +424,10 @@ class DiskStore final : public Store {
   Workers removals_;
   // These members are used only on the loop.
   std::map<std::string, Job> jobs_;
-  std::map<std::string, SteadyTime> resolved_until_;  // by full name
-  std::map<std::string, SteadyTime>
-      skip_registry_until_;  // by full name: its registry has timed out
+  // For each full image name, the time until which its last resolution is reused.
+  std::map<std::string, SteadyTime> resolved_until_;
+  // For each full image name whose registry has timed out, how long that registry is skipped.
+  std::map<std::string, SteadyTime> skip_registry_until_;
   std::unique_ptr<Timer> ticker_;
   std::unique_ptr<Timer> collection_;
 };

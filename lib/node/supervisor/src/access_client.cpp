@@ -146,7 +146,8 @@ class ProcessChannel final : public task_io::Channel {
   const bool attached_;  // true for the main command of a one-off task
   std::vector<base::Fd> ends_;
   bool errors_first_ = true;
-  std::optional<SteadyTime> deadline_;  // for output, once the command has ended
+  // Set when the command has ended. Its remaining output is read until this time.
+  std::optional<SteadyTime> deadline_;
   std::optional<int> exit_code_;
   std::size_t late_bytes_ = 0;
   std::string copy_error_;

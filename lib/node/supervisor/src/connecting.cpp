@@ -42,7 +42,7 @@ void ProcessController::Reconnect(const ProcessView& view) {
   if (!network_ || network_->connected() || !view.alive()) return;
   network_->Connect(NetworkHolder(view), Resume([this](const Result<ConnectedTask>& connected) {
                       const Status status = network_->Take(connected, folder_);
-                      InspectProcess();  // for the published ports
+                      InspectProcess();  // updates the published ports in the task's status
                       if (status.ok()) return;
                       core_->logger().Warn(
                           "A running task cannot be connected to its networks again",

@@ -30,8 +30,10 @@ constexpr std::size_t kMostForeignWriters = 32;
 struct Process {
   std::string name;
   std::string parent;
-  std::set<FileId> used;     // its working folder, and the files that it has open for writing
-  std::set<FileId> mounted;  // only for the first process of a mount namespace
+  std::set<FileId> used;  // its working folder, and the files that it has open for writing
+  // The writable mounts that the process does not share with this program. They are set only for
+  // the first process of each mount namespace.
+  std::set<FileId> mounted;
 };
 
 // Adds the file's identity without waiting for the server of a network share.

@@ -126,7 +126,9 @@ class FolderExchange {
     std::string from;
     std::string to;
     std::string display_path;  // for errors
-    std::string former{};      // if set, `to` is overwritten, and this holds its former files
+    // If this path is set, `to` is overwritten instead of swapped, and the path holds the former
+    // files of `to`.
+    std::string former{};
   };
 
   std::string Apply(const Step& step, bool undoes) {

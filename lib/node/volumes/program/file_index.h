@@ -36,9 +36,12 @@ class FileIndex {
   // The file that holds the copies. It is unlinked, so no task sees it and no crash leaves it
   // behind. If the descriptor is empty, nothing is copied.
   base::Fd staging_;
-  std::int64_t settled_until_ = 0;                           // just before the previous pass began
-  std::string list_;                                         // the previous pass's list
-  std::unordered_map<std::int64_t, std::size_t> positions_;  // in list_, by inode
+  // A time just before the previous pass began. Files with this ctime or a later one count as
+  // changed.
+  std::int64_t settled_until_ = 0;
+  std::string list_;  // the previous pass's list
+  std::unordered_map<std::int64_t, std::size_t>
+      positions_;  // each file's position in list_, by inode
 };
 
 // Answers the requests for blocks on standard input. If there are none, prints the list.

@@ -97,7 +97,7 @@ class QuotedValues {
 
   std::string_view text_;
   const google::protobuf::Message& holder_;
-  std::vector<bool> hidden_;  // for each byte of the text
+  std::vector<bool> hidden_;  // whether each byte of the text is hidden
   std::optional<std::string> public_bytes_;
 };
 

@@ -40,7 +40,8 @@ struct Author::Shared {
   audit::Recorder* recorder = nullptr;
   admission::Client* client = nullptr;
   std::vector<Admission*> providers;
-  std::map<std::string, std::pair<Status, SteadyTime>> recorded;  // by the service's ID
+  // The last recorded refusal of each service and its time, by the service's ID.
+  std::map<std::string, std::pair<Status, SteadyTime>> recorded;
 };
 
 // One Update under way.

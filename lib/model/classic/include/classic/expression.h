@@ -33,7 +33,7 @@ class Pattern {
 struct Expression {
   std::string text;  // as it was written
   std::string key;
-  bool equal = true;  // == or !=
+  bool equal = true;  // true for the operator ==, false for !=
   bool wish = false;  // only a preference: it is ignored if no node satisfies it
   Pattern value;
 };

@@ -25,7 +25,7 @@ class Eligibility {
  private:
   ExecutorNeed executor_;
   std::vector<Constraint> constraints_;
-  std::set<std::string> drivers_;  // of the networks that the service's tasks join
+  std::set<std::string> drivers_;  // the drivers of the networks that the service's tasks join
 };
 
 }  // namespace swarm::constraint

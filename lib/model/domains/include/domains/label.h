@@ -20,12 +20,12 @@ namespace swarm::domains {
 namespace pb = ::docker::swarmkit::v1;
 
 inline constexpr std::string_view kLabel = "swarm.domain";
-inline constexpr std::size_t kMostRoutes = 100;  // of one service
+inline constexpr std::size_t kMostRoutes = 100;  // per service
 
 struct Route {
   std::string host;  // in lower case, without a dot at its end
   std::string path;  // a prefix such as "/api", without a trailing slash; empty matches all paths
-  std::uint16_t port = 0;  // of the tasks
+  std::uint16_t port = 0;  // the port on which the tasks listen
 
   friend bool operator==(const Route&, const Route&) = default;
 };

@@ -20,12 +20,13 @@ inline constexpr const char* kNoGossip = "gossip/7946";
 
 struct Fault {
   const Node* node = nullptr;
-  std::string peer;  // a name, or an address that belongs to no node
-  std::string from;  // `from` and `to` are addresses
-  std::string to;
+  // The other node's name, or its address if no node has that address. May be empty.
+  std::string peer;
+  std::string from;          // the address of `node`
+  std::string to;            // the address of `peer`
   std::string what;          // what fails, such as "udp/4789" or "mtu/1450"
   int path_mtu = 0;          // as the node has measured it, or 0 if unknown
-  std::string problem = {};  // in the node's own words
+  std::string problem = {};  // a description of the problem that the node itself has written
 };
 
 // A port of the routing mesh that fails for clients who connect to `node`.
@@ -51,7 +52,7 @@ struct Report {
   // How many of the measuring nodes have tested forwarding, and how many have tested ports.
   int forwarding = 0;
   int ports = 0;
-  int path_mtu = 0;  // the smallest of all nodes, or 0 if unknown
+  int path_mtu = 0;  // the smallest path MTU of all nodes, or 0 if unknown
   bool ipv6_needs_fragments = false;
 };
 

@@ -19,8 +19,10 @@ namespace swarm::plugin_list {
 inline constexpr char kLabel[] = "swarm.plugins";
 
 struct Plugin {
-  std::string version;      // if empty, the version is that of swarmd
-  bool of_machine = false;  // an executor or a network plugin; managers may differ in these
+  std::string version;  // if empty, the version is that of swarmd
+  // True for an executor or a network plugin. Managers need not have the same plugins of these
+  // kinds.
+  bool of_machine = false;
 
   friend bool operator==(const Plugin&, const Plugin&) = default;
 };

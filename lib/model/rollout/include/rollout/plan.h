@@ -39,7 +39,8 @@ struct ServiceStep {
   pb::ServiceSpec spec;
   const pb::Service* stored = nullptr;
   std::vector<FieldChange> changes;
-  std::vector<std::string> description;  // of the changes, in the terms of the Compose file
+  // Describes the changes in the terms of the Compose file.
+  std::vector<std::string> description;
   // Whether the tasks get new content under the same image name. Set it before ChooseAction.
   bool renews_image = false;
   bool replaces_tasks = false;

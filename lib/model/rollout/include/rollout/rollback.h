@@ -40,8 +40,8 @@ struct RollbackFacts {
   std::set<std::string> completed = {};  // the IDs of services whose tasks have exited with 0
   TagDigests tags = {};
   const Release* newest = nullptr;                 // records which digests the services have now
-  NetworkNames names = {};                         // of networks and nodes, by ID
-  std::map<std::string, std::string> spared = {};  // as in ServicePlan
+  NetworkNames names = {};                         // the names of networks and nodes, by ID
+  std::map<std::string, std::string> spared = {};  // see ServicePlan::spared
   std::function<Status(pb::ServiceSpec*)> set_login = nullptr;
 };
 

@@ -78,7 +78,8 @@ class Rollout {
     std::vector<Dependant> waiting;    // unblocked when this service is healthy or complete
     int missing = 0;                   // the number of this service's unmet dependencies
     std::string adopted_id;            // set if an earlier leader has written the service
-    bool was_failing = false;          // was failing before, and the plan does not change it
+    // The service was failing before the release, and the plan does not change it.
+    bool was_failing = false;
     bool written = false;
     bool skipped = false;
   };
@@ -133,8 +134,10 @@ class Rollout {
   int decided_steps_ = 0;  // the number of steps that are written or skipped
   std::deque<Write> writes_;
   std::optional<SteadyTime> retry_at_;
-  std::set<std::string> touched_;                   // names
-  std::set<std::string> removed_;                   // IDs
+  // The names of the services that this rollout creates or changes.
+  std::set<std::string> touched_;
+  // The IDs of the services that are removed, or queued for removal.
+  std::set<std::string> removed_;
   std::map<std::string, Wait> waits_;               // by ID
   std::map<std::string, EarlierRun> earlier_runs_;  // by ID
   google::protobuf::RepeatedPtrField<api::RolloutEvent> events_;

@@ -28,8 +28,9 @@ class Tracker {
  public:
   struct Options {
     Aim aim = Aim::kSpec;
-    std::uint64_t most_failures = 0;  // allowed per slot during the wait; 0 is unlimited
-    bool fresh = false;               // the tasks are new, so failures before the wait count too
+    // The wait fails once a slot has failed this many times and does not run. 0 means no limit.
+    std::uint64_t most_failures = 0;
+    bool fresh = false;  // the tasks are new, so failures before the wait count too
     // The version of the service's specification, set only if the command did not change the
     // service. The outcome of an earlier update then does not count as a failure of the command.
     std::optional<std::uint64_t> unchanged_version = std::nullopt;
@@ -61,7 +62,8 @@ class Tracker {
   std::string latest_failure_;                     // "web.1: exit code 1"
   std::optional<SteadyTime> fails_at_;
   std::optional<SteadyTime> settles_at_;
-  std::set<std::string> running_;  // task IDs; a change restarts the timer `settles_at_`
+  // The IDs of the running tasks. A change of this set restarts the timer `settles_at_`.
+  std::set<std::string> running_;
   Stage stage_ = Stage::kUnderWay;
   Progress progress_;
   std::string failure_;

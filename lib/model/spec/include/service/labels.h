@@ -19,7 +19,7 @@ struct OwnLabel {
     kWritten,  // swarmd or swarmctl sets it
   };
 
-  std::string_view key;  // see CoversLabel
+  std::string_view key;  // a label's name or a prefix of names; see CoversLabel
   unsigned places = kElsewhere;
   Kind kind = kWritten;
   std::string_view plugin = {};  // the plugin that the label needs, or empty if it needs none
@@ -35,7 +35,7 @@ struct DerivedLabel {
   // Sentences that are shown in place of the values, if they are not empty. "{}" stands for the
   // new value.
   std::string_view when_set = {};
-  std::string_view when_removed = {};  // also for the value "false"
+  std::string_view when_removed = {};  // also shown if the new value is "false"
 };
 
 // Returns null if deployments do not derive the label.

@@ -42,7 +42,8 @@ class RunningTasks {
   struct NodeCounts {
     bool up = false;
     std::int64_t tasks = 0;
-    std::vector<std::pair<ServiceCounts*, std::int64_t>> services;  // sorted
+    // The number of running tasks of each service on this node, sorted by the pointer.
+    std::vector<std::pair<ServiceCounts*, std::int64_t>> services;
   };
 
   void Count(const Task& task, std::int64_t change);

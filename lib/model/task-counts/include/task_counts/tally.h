@@ -71,8 +71,10 @@ struct ServiceTasks {
   // Tasks that were shut down without failing, if their restart policy never restarts them or
   // limits the attempts. Omits the tasks of jobs.
   std::set<TaskPtr, NewestFirst> stopped;
-  std::set<TaskPtr, NewestFirst> unplaced;  // the scheduler has said why it finds no node
-  std::set<TaskPtr, NewestFirst> unready;   // see reasons::IsUnready
+  // Pending tasks for which the scheduler has said why it finds no node.
+  std::set<TaskPtr, NewestFirst> unplaced;
+  // Tasks that are alive but not ready. See reasons::IsUnready.
+  std::set<TaskPtr, NewestFirst> unready;
   std::uint64_t awaiting_port = 0;
 };
 
@@ -104,7 +106,8 @@ class Tally {
   void Count(const TaskPtr& task, bool add);
 
   std::unordered_map<std::string, ServiceTasks> services_;
-  std::unordered_map<std::string, std::uint64_t> waiting_;  // by node
+  // The number of waiting tasks, by node ID.
+  std::unordered_map<std::string, std::uint64_t> waiting_;
   RunningTasks running_;
   std::set<TaskPtr, ByContainer> containers_;
   ServiceTasks none_;

@@ -25,7 +25,8 @@ enum class State : unsigned char {
   kFailing,   // tasks find no node, have failed without a running successor, or keep crashing
   kPaused,    // an update or a rollback has stopped halfway
   kDegraded,  // a task runs without the data that it had on another node; see AddVolumeNotice
-  kUpdating,  // also before the orchestrator has noticed the new definition
+  // An update or a rollback is running, or the orchestrator has not yet noticed the new definition.
+  kUpdating,
   kStarting,
   kRunning,  // all wanted tasks run, or a job is running
   kComplete,
@@ -37,12 +38,12 @@ std::optional<State> StateNamed(std::string_view name);
 inline bool NeedsAttention(State state) { return state <= State::kDegraded; }
 
 struct Counts {
-  std::uint64_t running = 0;    // on nodes that are not down
-  std::uint64_t outdated = 0;   // running an earlier definition, and not yet told to stop
-  std::uint64_t waiting = 0;    // wanted, but not running yet
+  std::uint64_t running = 0;    // tasks that run on nodes that are not down
+  std::uint64_t outdated = 0;   // tasks that run an earlier definition and are not yet told to stop
+  std::uint64_t waiting = 0;    // tasks that are wanted but do not run yet
   std::uint64_t wanted = 0;     // the tasks that should run, or for a job should complete
   std::uint64_t completed = 0;  // tasks of a job's present run, or slots that completed for good
-  std::uint64_t missing = 0;    // should run but do not; 0 for a job
+  std::uint64_t missing = 0;    // tasks that should run but do not; 0 for a job
 
   friend bool operator==(const Counts&, const Counts&) = default;
 };

@@ -21,7 +21,7 @@ class TaskWriter {
  private:
   struct CachedPart {
     std::weak_ptr<const void> part;  // if expired, another part may have the same address by now
-    std::string bytes;               // of the whole field
+    std::string bytes;               // the encoded field, including its tag and length
   };
 
   template <class M>

@@ -39,7 +39,7 @@ class Health {
   const PlanHealth rules_;
   const std::int64_t started_;
   State state_ = State::kStarting;
-  std::int64_t failures_ = 0;  // in a row
+  std::int64_t failures_ = 0;  // the number of consecutive failed probes
   bool was_healthy_ = false;
   std::int64_t next_;  // when the next regular probe is due
   std::int64_t last_;  // when the last regular or extra probe ended

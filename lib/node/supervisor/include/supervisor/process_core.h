@@ -107,8 +107,9 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   MakeOrphan make_orphan_;
   Watcher watcher_;
   task_io::Pump pump_;
-  std::map<std::string, Launching> launching_;                         // by task id
-  std::map<std::string, std::unique_ptr<ProcessController>> orphans_;  // while they are removed
+  std::map<std::string, Launching> launching_;  // by task id
+  // The controllers of orphaned tasks that are being removed, by task ID.
+  std::map<std::string, std::unique_ptr<ProcessController>> orphans_;
   std::vector<std::string> task_parents_{rules_.state_dir + "/tasks"};
   std::unique_ptr<Timer> sweep_;
   std::unique_ptr<Timer> deserted_groups_;

@@ -33,7 +33,7 @@ struct NodeRules {
   // True if tasks are containers. Their runtime then creates the cgroups and network namespaces.
   bool containers = false;
   std::string state_dir;
-  std::string user;  // for tasks that name no user; if empty, swarmd's user
+  std::string user;  // the user of tasks that name no user; if empty, swarmd's user
   std::uint64_t capabilities = ~std::uint64_t{0};
   bool no_new_privileges = false;
   std::int64_t output_size = 10 << 20;

@@ -35,7 +35,7 @@ class Supervisor {
 
  private:
   struct Pipe {
-    base::Fd end;  // for reading
+    base::Fd end;  // the pipe's reading end
     OutputStream stream;
   };
   // A run of the health check that is under way.

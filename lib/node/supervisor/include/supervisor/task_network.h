@@ -55,7 +55,7 @@ class TaskNetwork {
   const std::string task_id_;
   const bool
       on_cluster_network_;  // if false, the task has only outbound access and host-mode ports
-  std::shared_ptr<const pb::Task> task_;  // null once connected
+  std::shared_ptr<const pb::Task> task_;  // null once the task is connected
   std::optional<pb::PortStatus> ports_;
 };
 

@@ -50,8 +50,9 @@ class VolumeFolders final : public volumes::DiskVolumes {
   const NodeRules& rules_;
   const std::string parent_;
   const std::string records_;
-  std::map<std::string, NodeVolume> cache_;     // the records, by name
-  std::set<std::string> mounted_with_options_;  // since the executor started
+  std::map<std::string, NodeVolume> cache_;  // the records, by name
+  // The names of the volumes that were mounted with options since the executor started.
+  std::set<std::string> mounted_with_options_;
 };
 
 }  // namespace swarm::supervisor

@@ -21,8 +21,8 @@ namespace swarm::supervisor {
 struct WatchedHelper {
   std::string task_id;
   base::HangDetector detector;
-  pid_t launcher = 0;      // during the start: the executor's child
-  ProcessRecord record{};  // after the start
+  pid_t launcher = 0;      // while the task starts, the executor's child process
+  ProcessRecord record{};  // set once the task has started
   int stop_signal = 0;
   Duration grace{};   // the remaining grace period, once the helper has hung
   bool hung = false;  // the helper has hung, and its task is being stopped

@@ -32,7 +32,7 @@ class Workload {
   };
   struct Created {
     pid_t pid = 0;      // a child of this process
-    base::Fd terminal;  // the master, if the task has a terminal in place of the streams
+    base::Fd terminal;  // the terminal's master, if the task has a terminal instead of streams
   };
 
   virtual ~Workload() = default;

@@ -75,12 +75,12 @@ class Link final : public FrameStream, public std::enable_shared_from_this<Link>
   std::unique_ptr<Timer> keepalive_;
   int silent_periods_ = 0;
 
-  std::size_t unacknowledged_ = 0;  // sent, and not yet given back as credit
+  std::size_t unacknowledged_ = 0;  // bytes sent for which the peer has not yet returned credit
   int unsent_ = 0;                  // frames that the transport has not taken yet
   Function<void()> ready_;
 
   std::deque<Received> received_;
-  std::size_t owed_ = 0;      // received, and not yet given back as credit
+  std::size_t owed_ = 0;      // bytes received for which this side has not yet returned credit
   std::size_t consumed_ = 0;  // the part of owed_ that Read has handed out
   Function<void(const Frame&)> reader_;
 };

@@ -42,7 +42,7 @@ class DiskVolumes {
 
  protected:
   struct ImportPlace {
-    std::string parent;  // for temporary folders, on the file system of `path`
+    std::string parent;  // holds temporary folders; it is on the file system of `path`
     std::string path;
   };
 
@@ -92,8 +92,9 @@ class DiskVolumes {
   const std::shared_ptr<Helper> helper_;
   const std::unique_ptr<SizeCache> sizes_;
   const std::unique_ptr<Prober> prober_;
-  const std::string folder_list_;               // the path of the file that lists the folders
-  std::map<std::string, std::string> folders_;  // maps a path to its project's stack, if any
+  const std::string folder_list_;  // the path of the file that lists the folders
+  // Maps each folder's path to the name of its project's stack, or to an empty string.
+  std::map<std::string, std::string> folders_;
 };
 
 // Passes each call to the loop of a DiskVolumes.

@@ -42,7 +42,7 @@ enum class Kind : unsigned char {
   kConfig,
   kVolume,
   kPort,    // a published port; 0 for one that the cluster chooses
-  kExec,    // exec, run, cp and port-forward
+  kExec,    // the commands exec, run, cp and port-forward
   kLabel,   // a label of a service that begins with "swarm."
   kDomain,  // a host in the label swarm.domain, with all its paths
 };

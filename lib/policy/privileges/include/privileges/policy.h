@@ -15,9 +15,10 @@ namespace swarm::privileges {
 
 // The caller, in as much detail as the rules distinguish.
 struct Asker {
-  bool at_socket = false;   // on a manager's local socket, with all rights
-  std::string grant;        // the name of an access grant
-  std::string certificate;  // the common name of a certificate of neither a node nor a grant
+  bool at_socket = false;  // on a manager's local socket, with all rights
+  std::string grant;       // the name of an access grant
+  // The common name of the caller's certificate, if the caller is neither a node nor a grant.
+  std::string certificate;
   std::optional<Identity> node = std::nullopt;  // the node that calls, or whose socket is used
   bool automation = false;
 };

@@ -21,7 +21,7 @@ using PortConfigs = google::protobuf::RepeatedPtrField<::docker::swarmkit::v1::P
 
 struct AddressedPort {
   ::docker::swarmkit::v1::PortConfig port;
-  std::vector<std::string> addresses;  // empty for all
+  std::vector<std::string> addresses;  // if empty, the port is published on all addresses
 };
 
 // Returns all ports, in their order. Fails if the value cannot be read, or if it is a list that
