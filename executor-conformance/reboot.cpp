@@ -18,7 +18,7 @@
 namespace swarm::conformance {
 namespace {
 
-pid_t adopter = 0;  // the parent in AdoptOrphans
+pid_t adopter = 0;  // the process that called AdoptOrphans
 
 std::set<int> OtherDescendants() {
   std::multimap<int, int> children;

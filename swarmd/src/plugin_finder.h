@@ -46,8 +46,9 @@ class PluginFinder {
   const Folders from_flags_;
   const Folders shipped_;
   std::set<std::string> notes_;
-  std::map<std::string, std::string, std::less<>> users_files_;  // by the name of the plugin
-  std::vector<std::string> hidden_;                              // messages about skipped files
+  // The files of users' plugins, by the plugin's name.
+  std::map<std::string, std::string, std::less<>> users_files_;
+  std::vector<std::string> hidden_;  // messages about skipped files
   host::PluginRegistry registry_;
 };
 

@@ -245,7 +245,8 @@ class Phases {
   std::vector<std::string> services_;
   std::size_t image_ = 0;
   std::int64_t lost_agents_ = 0;
-  std::int64_t lost_tasks_ = 0;  // the manager still counts them as running
+  // The number of tasks on the killed agents. The manager still counts them as running.
+  std::int64_t lost_tasks_ = 0;
   double megabytes_without_tasks_ = 0;
   std::string slow_phases_;
   // These describe the current phase.

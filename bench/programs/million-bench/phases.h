@@ -17,7 +17,7 @@ struct Plan {
   std::int64_t tasks = 0;
   std::int64_t services = 0;
   std::int64_t agents = 0;
-  std::int64_t parallelism = 100;  // of each service's update
+  std::int64_t parallelism = 100;  // the update parallelism of each service
   std::int64_t limit = 0;          // the timeout of each wait, in seconds
   // The phases that follow once the agents have joined and the tasks exist. They always run in this
   // order.

@@ -27,7 +27,8 @@ volatile std::sig_atomic_t terminated = 0;
 struct Connection {
   int requests_left = 0;
   bool awaits_answer = false;
-  bool answered = false;  // has its last answer, and waits for the server to close
+  // True if the last answer has arrived, and the connection waits for the server to close it.
+  bool answered = false;
   Clock::time_point begun;
   std::string input;
 };

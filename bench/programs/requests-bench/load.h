@@ -16,7 +16,8 @@ struct LoadOptions {
   std::vector<sockaddr_in> targets;  // used in turn
   std::string lookup;  // if set, each connection resolves this name instead of using `targets`
   int rate = 1000;     // requests a second
-  std::chrono::seconds duration{10};       // or until SIGTERM
+  // The load ends after this time, or earlier on SIGTERM.
+  std::chrono::seconds duration{10};
   int per_connection = 1;                  // requests per connection
   std::size_t max_in_flight = 2000;        // the limit of unanswered requests; more are delayed
   std::chrono::seconds answer_timeout{5};  // an answer that takes longer is a failure
@@ -27,10 +28,11 @@ struct LoadResult {
   std::uint64_t answered = 0;
   std::uint64_t late = 0;                         // requests that were sent behind schedule
   std::map<std::string, std::uint64_t> failures;  // by reason
-  std::map<std::string, std::uint64_t> servers;   // answers, by the server's name
+  // The number of answers, by the server's name.
+  std::map<std::string, std::uint64_t> servers;
   // Answers, by the client address that the server saw.
   std::map<std::string, std::uint64_t> clients;
-  std::vector<std::uint32_t> microseconds;  // of each answer
+  std::vector<std::uint32_t> microseconds;  // the latency of each answered request
 };
 
 // Prints failures as they come, with the time since the start.

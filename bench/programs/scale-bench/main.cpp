@@ -32,7 +32,7 @@ struct Options {
 struct Cost {
   double create;
   double update;
-  double move;  // 0 if there was nothing to move
+  double move;  // 0 if rebalancing moved no task
 };
 
 Cost Measure(std::uint64_t tasks, std::uint64_t nodes, const std::string& strategy) {

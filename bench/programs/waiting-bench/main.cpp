@@ -28,7 +28,7 @@ constexpr auto kPeriod = std::chrono::milliseconds(200);
 
 struct Shared {
   Clock::time_point end;
-  std::vector<double> milliseconds;  // of each request
+  std::vector<double> milliseconds;  // the latency of each request
   std::uint64_t rounds = 0;
   std::uint64_t late = 0;  // rounds that took longer than kPeriod
   std::uint64_t failed = 0;

@@ -9,8 +9,8 @@
 namespace swarm::config {
 
 struct SyntaxFault {
-  int line = 0;    // from 1
-  int column = 0;  // from 1, in characters
+  int line = 0;    // counted from 1
+  int column = 0;  // counted from 1, in characters
   std::string text;
 };
 

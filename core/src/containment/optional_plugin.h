@@ -63,7 +63,7 @@ class OptionalPlugin : public std::enable_shared_from_this<OptionalPlugin> {
 
   std::vector<Unit*> units_;        // in the order of their creation
   std::shared_ptr<PluginRun> run_;  // null while the plugin is down
-  Status down_;                     // the reason, while the plugin is down
+  Status down_;                     // why the plugin is down
   // An instance of the current run did not stop in time, so none of the run's instances can be
   // destroyed.
   bool is_stuck_ = false;
@@ -71,7 +71,8 @@ class OptionalPlugin : public std::enable_shared_from_this<OptionalPlugin> {
   std::unique_ptr<Registration> refusing_filter_;
   std::vector<std::unique_ptr<Registration>> refused_commands_;
   Backoff backoff_;
-  std::unique_ptr<Timer> timer_;  // the next tick, or the restart
+  // Calls OnTick while the plugin runs, and Restart while it is down.
+  std::unique_ptr<Timer> timer_;
   int healthy_seconds_ = 0;
   RaisedFault failure_;
   RaisedFault blockage_;

@@ -38,7 +38,7 @@ class PluginNotes {
   const std::string folder_;
   const std::string file_;
   mutable std::mutex mutex_;
-  std::set<std::string> lines_;  // "KIND VALUE"
+  std::set<std::string> lines_;  // each line has the form "KIND VALUE"
   bool is_saved_ = true;         // false after a failed write, so that the next Set writes again
 };
 

@@ -51,7 +51,8 @@ struct PluginRun::Activity {
   bool may_block = false;
   bool is_lane = false;
   std::atomic<pid_t> thread = 0;
-  std::atomic<std::uint64_t> steps = 0;  // odd during a callback
+  // Incremented before and after each callback, so it is odd while a callback runs.
+  std::atomic<std::uint64_t> steps = 0;
   // Only CountBlockedSeconds uses these.
   std::uint64_t last_steps = 0;
   int blocked_seconds = 0;

@@ -24,7 +24,7 @@ std::vector<Mapping> ReadableMappingsOf(const std::string& path) {
     void* begin = nullptr;
     void* end = nullptr;
     char dash = 0;
-    std::string rights;  // "r-xp"
+    std::string rights;  // the mapping's permissions, such as "r-xp"
     std::istringstream(line) >> begin >> dash >> end >> rights;
     if (rights.size() < 3 || rights[0] != 'r') continue;
     out.push_back(

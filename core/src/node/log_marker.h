@@ -37,7 +37,8 @@ class LogMarker {
   const std::string node_id_;
   const std::string path_;
   const std::string log_folder_;
-  const std::string removed_folder_;  // a log that an earlier release was deleting
+  // Earlier releases moved a log to this folder in order to delete it.
+  const std::string removed_folder_;
 };
 
 }  // namespace swarm::node

@@ -34,7 +34,7 @@ class FilterChain : public std::enable_shared_from_this<FilterChain> {
   struct Link {
     std::shared_ptr<CallFilter> filter;
     bool decides = false;
-    std::vector<bool> wants;  // by method index
+    std::vector<bool> wants;  // the result of CallFilter::Wants, by the method's index
   };
 
   std::vector<Link> links_;  // deciding filters come last

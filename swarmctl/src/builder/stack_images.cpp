@@ -41,7 +41,8 @@ struct ServiceImage {
 
   std::string key;
   pb::ServiceSpec* spec = nullptr;
-  const pb::ServiceSpec* stored = nullptr;  // null for a new service, and after Plan
+  // The service's spec in the cluster. It is null for a new service, and once Plan has run.
+  const pb::ServiceSpec* stored = nullptr;
   const convert::Build* build = nullptr;
   std::string name = {};  // as TaggedName returns it; empty if the file has a digest
   convert::StackService* wanted = nullptr;
@@ -645,10 +646,11 @@ class StackImages::Impl {
   std::optional<Result<swarmd::v1::ListImagesResponse>> cluster_images_;
   std::optional<std::map<std::string, std::string>> loaded_digests_;
   std::optional<pb::ListNodesResponse> nodes_;
-  std::set<std::string> platforms_;  // of all builds
+  std::set<std::string> platforms_;  // the platforms of all builds
   ImageAnswers answers_;
   std::map<std::vector<std::string>, Result<BuiltImage>> built_;  // by the builder's command
-  std::map<std::string, std::string> digests_;                    // of loaded and pushed images
+  // The digests of the images that were loaded or pushed.
+  std::map<std::string, std::string> digests_;
 };
 
 std::vector<FlagSpec> StackImageFlags() {

@@ -17,7 +17,7 @@ std::vector<FlagSpec> PairChangeFlags(const std::string& name, const std::string
 std::vector<FlagSpec> TextChangeFlags(const std::string& name, const std::string& what);
 
 struct ListChange {
-  std::string what;  // "label", for messages
+  std::string what;  // the name of an item in flags and messages, such as "label"
   std::vector<std::string> remove;
   std::vector<std::string> add;
 

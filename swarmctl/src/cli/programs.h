@@ -16,9 +16,11 @@ struct Program {
   std::vector<std::string> command;         // its first word is looked for in PATH
   std::vector<std::string> variables = {};  // "NAME=value", in addition to those of swarmctl
   std::string input = {};                   // its standard input
-  std::optional<Duration> timeout = {};     // --timeout applies too
-  std::string input_file = {};              // a file to use in place of `input`
-  std::size_t max_output = 1 << 20;         // for CaptureProgram
+  // The program's time limit. If --timeout expires earlier, it ends the program too.
+  std::optional<Duration> timeout = {};
+  std::string input_file = {};  // a file to use in place of `input`
+  // The most bytes that CaptureProgram returns of stdout, and of stderr.
+  std::size_t max_output = 1 << 20;
 };
 
 // Starts the program with these descriptors as its standard output and error. Returns NotFound if

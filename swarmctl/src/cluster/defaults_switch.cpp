@@ -86,7 +86,7 @@ Result<std::set<std::string>> ServicesThatWillWait(Invocation& run,
 
 // Returns the paragraph that lists the service labels that take effect with the new defaults.
 Result<std::string> TextOfLabels(Invocation& run, const pb::ListServicesResponse& found) {
-  std::map<std::string, std::string> labels;  // by service
+  std::map<std::string, std::string> labels;  // the list of label keys, by service name
   const auto has_own = [](const pb::Service& one) { return services::HasOwnLabels(one.spec()); };
   if (std::ranges::any_of(found.services(), has_own)) {
     SWARM_ASSIGN_OR_RETURN(services::LabelList known, AskForLabels(run.client));

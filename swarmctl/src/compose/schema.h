@@ -11,9 +11,9 @@ namespace swarm::ctl::compose {
 // The YAML forms that the value of a key may have.
 enum class Shape {
   kText,
-  kWord,  // one of `words`
+  kWord,  // one of Key::words
   kBoolean,
-  kInteger,  // from `min` to `max`
+  kInteger,  // from Key::min to Key::max
   kCount,    // an integer, or "all"
   kNumber,
   kPort,  // a number or a range, which port_forms.h checks
@@ -27,9 +27,9 @@ enum class Shape {
   kOptions,    // a map of texts
   kPairs,      // a map of texts, or a list of NAME=value
   kVariables,  // like kPairs, but a name without a value takes that variable's value
-  kSshKeys,    // written as kPairs
+  kSshKeys,    // SSH keys for a build, in the same forms as kPairs
   kHosts,      // a map of names to addresses, or a list of name=address
-  kMap,        // a map of `keys`
+  kMap,        // a map whose keys the schema lists below this key
   kMaps,       // a list of kMap
   kNamed,      // a map from names to kMap
   kNames,      // like kNamed, or a list of names

@@ -28,7 +28,7 @@ inline constexpr const char* kPreStartLabel = "swarm.pre-start";
 struct StackNetwork {
   std::string place;
   bool external = false;
-  pb::NetworkSpec spec;  // only the name counts if it is external
+  pb::NetworkSpec spec;  // for an external network, only the name is used
 };
 
 // A secret or a config.
@@ -40,7 +40,7 @@ struct StackFile {
   bool skipped = false;
   std::string name;
   std::string data;
-  std::string driver;  // of a secret that has no data
+  std::string driver;  // the driver that supplies a secret's value in place of `data`
   std::map<std::string, std::string> driver_options;
   std::string templating;  // "golang", or empty
   std::map<std::string, std::string> labels;
@@ -79,7 +79,7 @@ struct Build {
   std::vector<BuildSecret> secrets;
   // The service's `image`. If it is empty, the spec has the image "STACK-SERVICE:latest".
   std::string image;
-  std::string pull_policy;  // the service's; may be empty
+  std::string pull_policy;  // the service's `pull_policy`; may be empty
 };
 
 enum class Condition : unsigned char { kStarted, kHealthy, kCompleted };
@@ -102,7 +102,8 @@ struct Bind {
 
 struct StackService {
   std::string place;
-  std::map<std::string, std::string> key_places;  // by keys such as "logging" or "deploy.placement"
+  // The place in the files of each of the service's keys, such as "logging" or "deploy.placement".
+  std::map<std::string, std::string> key_places;
   // The spec has no IDs yet. It refers to networks by name, and to secrets and configs by their
   // keys in the file.
   pb::ServiceSpec spec;

@@ -26,9 +26,9 @@ struct MachinePlugin {
   // The next three fields describe what the operator has set up by hand.
   std::string section;                 // the section of swarmd.yaml that names the plugin, if any
   std::string own_settings;            // the settings in that section's entry
-  std::optional<RemoteFile> own_file;  // in a folder of plugins.path
+  std::optional<RemoteFile> own_file;  // the plugin's file in a folder of plugins.path
 
-  bool runs = false;  // as the node has reported to the cluster
+  bool runs = false;  // whether the node reports to the cluster that it runs the plugin
 };
 
 struct MachinePlugins {

@@ -18,7 +18,7 @@ struct PluginBuild {
   std::string architecture;
   std::string folder;  // the folder on a node; the same for all builds that a release accepts
   std::string path;    // the file in that folder
-  std::string origin;  // for messages
+  std::string origin;  // where the file came from, for messages
   std::string bytes;
   std::string digest;
 };
@@ -40,7 +40,8 @@ class PluginBuilds {
 
   Invocation& run_;
   std::map<std::string, PluginBuild> by_digest_;
-  std::map<std::string, std::string> folders_;  // by the path of a release's file
+  // The folder for builds that each release uses, by the path of the release's file.
+  std::map<std::string, std::string> folders_;
 };
 
 }  // namespace swarm::ctl

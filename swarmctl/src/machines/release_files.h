@@ -32,7 +32,7 @@ class ReleaseFolder {
   Result<std::string> ReleaseOfArchive(const std::string& path);
 
   Invocation& run_;
-  std::map<std::string, std::string> releases_;  // by the path of the archive
+  std::map<std::string, std::string> releases_;  // the release of each archive, by its path
 };
 
 }  // namespace swarm::ctl

@@ -90,7 +90,7 @@ class RemoteMachine {
   std::string address_;
   SshAddress ssh_;
   SshSharing sharing_;
-  std::string user_;  // empty for root
+  std::string user_;  // the user who logs in; empty for root
   std::string root_shell_ = "sh";
   std::string password_line_;
   MachineFacts facts_;

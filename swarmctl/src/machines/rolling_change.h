@@ -69,7 +69,7 @@ class RollingChange {
   std::vector<std::string> left_out_;
   std::string password_;
   std::string unlock_key_;
-  std::map<std::string, Status> logins_;  // by address
+  std::map<std::string, Status> logins_;  // the result of each login attempt, by address
   // The next four maps are keyed by node ID.
   MachineAddresses addresses_;
   std::map<std::string, RemoteMachine> machines_;

@@ -65,9 +65,11 @@ class SshTunnel {
   Status AwaitLogin(const SshOptions& options, const Environment& environment) const;
 
   SshSharing sharing_;
-  std::string own_forwarding_;  // empty if later commands use the socket too
-  pid_t child_ = -1;            // ssh, or -1 if an earlier command's login is reused
-  base::Fd input_;              // closing this ends ssh, even if swarmctl is killed
+  // The argument of ssh's -L, if the forwarding belongs to this tunnel alone. It is empty if later
+  // commands use the socket too.
+  std::string own_forwarding_;
+  pid_t child_ = -1;  // ssh, or -1 if an earlier command's login is reused
+  base::Fd input_;    // closing this ends ssh, even if swarmctl is killed
   base::Fd output_;
   base::Fd socket_;
 };

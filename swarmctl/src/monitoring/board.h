@@ -87,7 +87,8 @@ class Board {
   std::optional<::swarmd::v1::GetTaskSummaryResponse> summary_;
   ::swarmd::v1::ListVolumeNoticesResponse notices_;
   ::swarmd::v1::ListProblemsResponse problems_;
-  std::optional<std::map<std::string, Row>> usage_;  // by the ID of any object
+  // The cells for CPU and memory, by the ID of the node, service or task.
+  std::optional<std::map<std::string, Row>> usage_;
   std::map<std::string, ::swarmd::v1::NodeUsage> node_usage_;
 
   View view_ = View::kTasks;

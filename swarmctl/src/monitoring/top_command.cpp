@@ -116,8 +116,8 @@ class BoardSource {
   std::unique_ptr<Feed> feed_;
   bool has_summaries_ = false;
   bool uses_sample_ = false;
-  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
-  Status failure_;                                    // of the last call
+  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // null unless a call is pending
+  Status failure_;                                    // the error of the last call
   SteadyTime next_call_at_ = SteadyTime::min();
 };
 
@@ -172,7 +172,7 @@ class UsagePoller {
   Invocation& run_;
   Board& board_;
   const BoardSource& source_;
-  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
+  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // null unless a call is pending
   SteadyTime asked_at_;
   SteadyTime next_call_at_ = SteadyTime::min();
   bool has_shown_usage_ = false;
@@ -206,7 +206,7 @@ class RepeatedCall {
   Invocation& run_;
   const std::string method_;
   const Duration interval_;
-  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
+  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // null unless a call is pending
   SteadyTime next_call_at_ = SteadyTime::min();
 };
 

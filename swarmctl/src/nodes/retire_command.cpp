@@ -389,7 +389,7 @@ class Retirement {
   pb::Node node_;
   const std::string name_;
   std::string cluster_id_;
-  std::size_t other_managers_ = 0;  // 0 for a worker
+  std::size_t other_managers_ = 0;  // counted only if the node is a manager
   DataToRetire data_;
   bool machine_answers_ = false;
   std::optional<RemoteMachine> machine_;  // set if swarmd is to be uninstalled

@@ -87,7 +87,8 @@ class ObjectWriter {
   }
 
   Invocation& run_;
-  std::map<std::string, std::string> ids_;  // of the created objects, by their placeholders
+  // The IDs of the created objects, by their placeholder IDs.
+  std::map<std::string, std::string> ids_;
 };
 
 }  // namespace

@@ -15,14 +15,16 @@ namespace swarm::ctl {
 
 // With defaults 3 (`swarmctl cluster update --defaults`), tasks stay with the data in their mounts.
 struct MountFacts {
-  bool keeps_data = false;      // whether the cluster has defaults 3
-  bool has_data_rules = false;  // keeps_data, and the leader has release 0.4.0 or later
+  bool keeps_data = false;  // whether the cluster has defaults 3
+  // True if `keeps_data` is true and the leader has release 0.4.0 or later.
+  bool has_data_rules = false;
   // The rest is read only if the stack's mounts need it.
   LocalNode here;
   std::map<std::string, pb::Node> nodes;        // by ID
   std::map<std::string, pb::Service> services;  // of all stacks, by name
   std::vector<swarmd::v1::LocalVolume> volumes;
-  std::map<std::string, std::set<std::string>> last_nodes;  // LastNodesOf, by service name
+  // The IDs of the nodes on which each service's slots ran last, by service name.
+  std::map<std::string, std::set<std::string>> last_nodes;
 
   std::string Hostname(const std::string& node_id) const;
   // Returns the mount at `target` of the stored service with the name of `spec`, or null.

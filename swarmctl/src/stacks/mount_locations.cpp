@@ -164,7 +164,8 @@ std::multimap<std::string, MountLocation> EarlierLocations(const convert::Stack&
       AddLocation(path, location, &out);
     }
   }
-  std::map<std::string, std::string> paths;  // by the names that their volumes would have
+  // The project's paths, by the name that a volume for the path would have.
+  std::map<std::string, std::string> paths;
   for (const auto& [key, service] : stack.services) {
     for (const convert::Bind& bind : service.binds) {
       if (bind.path.empty()) continue;

@@ -201,7 +201,8 @@ class PayloadPlanner {
   const WallTime now_;
   Plan& plan_;
   std::map<std::string, const Object*> by_name_;
-  std::map<std::string, std::vector<const Object*>> versions_;  // by the name in the files
+  // The stored versions of each object, by its name in the Compose files.
+  std::map<std::string, std::vector<const Object*>> versions_;
   // The first key and declaration of each name that is the stack's own.
   std::map<std::string, std::pair<std::string, const convert::StackFile*>> declared_;
   std::map<std::string, Object> targets_;  // the ID and name for each key

@@ -42,7 +42,8 @@ std::string AdaptAbsoluteBind(const MountFacts& facts, const std::string& projec
                               const pb::ServiceSpec& spec, pb::Mount* mount) {
   const std::string source = compose::CleanPath(mount->source());
   const bool seen = facts.here.sees(source);
-  const bool in_project = project != "/" && compose::IsWithin(source, project);  // ${PWD}/conf
+  // An absolute source can lie in the project's folder, as "${PWD}/conf" does.
+  const bool in_project = project != "/" && compose::IsWithin(source, project);
   const SourceKind kind = seen || in_project ? KindOfSource(source) : SourceKind::kOther;
   const bool file = kind == SourceKind::kFile;
   const bool content = file || kind == SourceKind::kFolder;

@@ -58,7 +58,8 @@ using PreStartRuns = std::map<std::string, std::uint64_t>;
 // Returns the stored values of that label. The highest value counts, because a deployment may have
 // failed between a step and its service.
 PreStartRuns StoredPreStartRuns(const convert::Stack& stack, const ClusterState& state) {
-  std::map<std::string, std::string> owners;  // by the names of the services and their steps
+  // Maps the name of a service with `pre_start`, and of each of its steps, to that service's key.
+  std::map<std::string, std::string> owners;
   for (const auto& [key, service] : stack.services) {
     if (!service.pre_start_of.empty())
       owners[service.spec.annotations().name()] = service.pre_start_of;
@@ -250,7 +251,8 @@ class Planner {
     for (const pb::Service& service : state_.services.services()) {
       stored[ToLower(NameOf(service))] = &service;
     }
-    std::map<std::string, std::size_t> steps;  // by key
+    // Indices into plan_.services, by the service's key in the Compose file.
+    std::map<std::string, std::size_t> steps;
     std::set<std::string> names;
     plan_.services.reserve(stack_.services.size());
     for (const auto& [key, service] : stack_.services) {
@@ -454,8 +456,10 @@ class Planner {
   Plan plan_;
   PayloadPlanner<Secrets> secrets_;
   PayloadPlanner<Configs> configs_;
-  std::map<std::string, std::string> network_ids_;  // of the stack's networks, by name
-  std::map<std::string, std::string> names_;        // of networks and nodes, by ID
+  // The IDs of the stack's networks, by name.
+  std::map<std::string, std::string> network_ids_;
+  // The names of networks and nodes, by ID.
+  std::map<std::string, std::string> names_;
 };
 
 }  // namespace

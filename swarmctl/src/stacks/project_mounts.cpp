@@ -454,9 +454,11 @@ class MountPlacer {
   const MountFacts& facts_;
   convert::Stack& stack_;
   const std::multimap<std::string, MountLocation> earlier_;
-  std::map<std::string, ProjectPath> paths_;    // by SourceOf
-  std::map<std::string, MountLocation> data_;   // the volumes and binds so far, by SourceOf
-  std::map<std::string, std::string> writers_;  // a service's name for each writable source
+  std::map<std::string, ProjectPath> paths_;  // keyed by SourceOf(path)
+  // The volumes and binds that are known so far, keyed by SourceOf(path).
+  std::map<std::string, MountLocation> data_;
+  // For each source that is mounted writable, the name of a service that mounts it so.
+  std::map<std::string, std::string> writers_;
   // The ID of the node to which each service is tied.
   std::map<const pb::ServiceSpec*, std::string> ties_;
   std::set<const convert::Bind*> replaced_;  // the binds that copied files replace

@@ -24,7 +24,7 @@ class WriteList {
   // The part of the plan from which a write comes.
   struct Origin {
     std::string where;
-    const ServiceStep* step = nullptr;  // if it creates or updates a service
+    const ServiceStep* step = nullptr;  // null unless the write creates or updates a service
   };
 
   WriteList(const Plan& plan, const PlannedBuilds& builds) : builds_(builds) {

@@ -56,7 +56,8 @@ LocalTerminal::~LocalTerminal() {
 void LocalTerminal::Catch(int signal_number, void (*handler)(int), int flags) {
   struct sigaction before{};
   sigaction(signal_number, nullptr, &before);
-  if (before.sa_handler == SIG_IGN) return;  // as under nohup
+  // An ignored signal stays ignored, as SIGHUP must under nohup.
+  if (before.sa_handler == SIG_IGN) return;
   struct sigaction action{};
   action.sa_handler = handler;
   action.sa_flags = flags;

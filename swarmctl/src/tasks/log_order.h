@@ -46,7 +46,7 @@ class LogOrder {
   std::optional<std::size_t> line_limit_;
   std::optional<std::size_t> line_limit_per_replica_;
   std::map<std::string, TaskOfReplica> tasks_;  // by ID
-  std::map<std::string, std::size_t> lines_;    // by replica
+  std::map<std::string, std::size_t> lines_;    // the number of lines, by replica
 };
 
 // Returns a key that identifies the message's task and stream.

@@ -32,8 +32,9 @@ class TaskNames {
 
   Client& client_;
   std::optional<Answers> created_;
-  std::map<std::string, TaskOfReplica> tasks_;  // by ID; those that existed at the start
-  std::set<std::string> replicas_;              // of tasks_
+  // The tasks that existed at the start, by ID.
+  std::map<std::string, TaskOfReplica> tasks_;
+  std::set<std::string> replicas_;  // the replicas to which `tasks_` belong
 };
 
 }  // namespace swarm::ctl

@@ -160,13 +160,15 @@ class RolloutDisplay {
   const std::string stack_;
   const bool at_once_;
   const int columns_;
-  Display block_;  // on a terminal, the services that are still waited for
+  // On a terminal, shows the services that the command still waits for.
+  Display block_;
   std::map<std::string, std::string> last_lines_;  // by service
   std::set<std::string> shown_;
   std::map<std::string, SteadyTime> logged_at_;  // by service
   std::set<std::string> reasons_;  // the reasons for waiting already printed to a pipe
   std::vector<Status> failures_;
-  std::map<std::string, Status> other_failures_;  // not reported by the leader; by service ID
+  // The failures of services that the leader has not reported, by service ID.
+  std::map<std::string, Status> other_failures_;
 };
 
 Status ObserveWatched(Invocation& run, rollout::Rollout& steps) {

@@ -422,8 +422,10 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
   bool draining_ = false;
   Stage stage_ = Stage::kServing;
   SteadyTime components_due_;
-  const Ticket admitted_ = std::make_shared<const int>();  // counts the calls that idle() waits for
-  const Ticket answering_ = std::make_shared<const int>();  // counts unary calls in local handlers
+  // Each admitted call holds a copy, so the use count tells idle() whether calls remain.
+  const Ticket admitted_ = std::make_shared<const int>();
+  // Each unary call in a local handler holds a copy, which answering() detects.
+  const Ticket answering_ = std::make_shared<const int>();
   std::string address_;
   std::shared_ptr<Channel> channel_;
   std::vector<LeaderCallPtr> waiting_;

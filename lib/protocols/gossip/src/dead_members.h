@@ -50,8 +50,10 @@ class DeadMembers {
   MachineProber& machines_;
   const Duration patience_;
   Show show_;
-  std::optional<std::set<std::string>> given_up_;  // while unset, no member is kept
-  std::map<std::string, Entry> entries_;           // by name
+  // The addresses of the machines whose members are not kept. Until KeepWhileMachinesAnswer sets
+  // this field, no member is kept.
+  std::optional<std::set<std::string>> given_up_;
+  std::map<std::string, Entry> entries_;  // by name
 };
 
 }  // namespace swarm::gossip

@@ -51,7 +51,8 @@ class MachineProber {
     SteadyTime since;
     bool confirms = false;
     int round = 0;
-    int awaited = 0;    // outstanding answers of this round, plus its timer
+    // The number of answers that this round still awaits. The round's timer counts as one.
+    int awaited = 0;
     int witnesses = 0;  // members that found the machine unreachable in this round
     std::unique_ptr<Timer> timer;
   };

@@ -53,11 +53,14 @@ struct Accusation {
 
 std::string Encode(const Ping& ping);
 std::string Encode(const IndirectPing& ping);
-std::string EncodeAnswer(MessageType type, std::uint32_t number);    // kAck, kNack
-std::string Encode(MessageType type, const Accusation& accusation);  // kSuspect, kDead
+// `type` is kAck or kNack.
+std::string EncodeAnswer(MessageType type, std::uint32_t number);
+// `type` is kSuspect or kDead.
+std::string Encode(MessageType type, const Accusation& accusation);
 std::string EncodeAlive(const Member& member);
-std::string EncodePacket(std::string_view gossip);  // kUser, in a packet
-std::string EncodeStream(std::string_view gossip);  // kUser, over a stream
+// These wrap `gossip` in a kUser message, for a packet or for a stream.
+std::string EncodePacket(std::string_view gossip);
+std::string EncodeStream(std::string_view gossip);
 
 // Each function decodes the bytes after the type, and returns false if they are malformed.
 bool Decode(std::string_view body, Ping* out);

@@ -16,7 +16,8 @@ namespace swarm::gossip {
 class Messenger {
  public:
   struct Handlers {
-    Function<void(const Endpoint& from, std::string_view message)> message;  // from a packet
+    // Receives each message that arrives in a packet.
+    Function<void(const Endpoint& from, std::string_view message)> message;
     // `answer` may be called once or not at all.
     Function<void(const Endpoint& from, std::string_view message,
                   Function<void(std::string)> answer)>

@@ -14,7 +14,7 @@ namespace swarm::gossip {
 class Packer {
  public:
   explicit Packer(std::string* out) : out_(*out) {}
-  void Map(std::size_t fields);  // at most 15
+  void Map(std::size_t fields);  // begins a map of at most 15 fields
   void Raw(std::string_view bytes);
   void Number(std::uint32_t value);
   void Bool(bool value);

@@ -22,7 +22,7 @@ namespace swarm::gossip {
 struct Known {
   Member member;
   Endpoint endpoint;
-  SteadyTime since;  // when it became alive, suspect, dead
+  SteadyTime since;  // when the member entered its state: alive, suspect or dead
   std::unique_ptr<Suspicion> suspicion;
   bool leaving = false;  // the member has announced that it leaves, so its end is no failure
 

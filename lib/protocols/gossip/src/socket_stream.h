@@ -45,7 +45,7 @@ class SocketStream final : public std::enable_shared_from_this<SocketStream> {
   asio::steady_timer timeout_;
   Done done_;
   bool connecting_ = false;
-  std::string frame_;  // what is written, or has been read so far
+  std::string frame_;  // the frame to write, or the bytes that have been read so far
   std::array<char, 16 << 10> buffer_;
 };
 

@@ -91,7 +91,8 @@ class Sockets final : public std::enable_shared_from_this<Sockets> {
   udp::endpoint sender_;
   std::array<char, 64 << 10> packet_;
   std::unordered_set<std::shared_ptr<SocketStream>> streams_;
-  std::map<std::string, std::size_t> incoming_;  // streams by address
+  // The number of open incoming streams, by the sender's address.
+  std::map<std::string, std::size_t> incoming_;
   std::size_t all_incoming_ = 0;
   std::deque<Question> waiting_;
   std::size_t outgoing_count_ = 0;

@@ -8,7 +8,8 @@
 namespace swarm::gossip {
 namespace {
 
-constexpr std::size_t kEnoughConfirmations = 2;  // with this many, the time is shortest
+// With this many confirmations, a suspicion's timeout reaches its minimum.
+constexpr std::size_t kEnoughConfirmations = 2;
 constexpr std::size_t kMinMembersToConfirm = 4;  // smaller clusters use no confirmations
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr const char* kCapability = "secretprovider";
-constexpr std::size_t kLargestValue = 511'999;  // as for secrets that are stored
+constexpr std::size_t kLargestValue = 511'999;  // the same limit as for stored secrets
 // The timeout is short, because tasks wait for their secrets, and a node's first set of assignments
 // waits for all of its secrets.
 constexpr Duration kDriverTimeout = std::chrono::seconds(5);

@@ -77,7 +77,8 @@ class World {
   TaskPtr GetTask(const std::string& id) { return view()->GetTask(id); }
   // These return a service's tasks, sorted by slot and then by id.
   std::vector<TaskPtr> Tasks(const std::string& service_id);
-  std::vector<TaskPtr> Wanted(const std::string& service_id);  // desired state <= RUNNING
+  // Returns only the tasks whose desired state is RUNNING or earlier.
+  std::vector<TaskPtr> Wanted(const std::string& service_id);
   std::vector<TaskPtr> Running(const std::string& service_id);
 
   // From now on, moves every task to its desired state, as if a node ran it. Tasks for which

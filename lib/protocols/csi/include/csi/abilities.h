@@ -7,8 +7,10 @@
 namespace swarm::csi {
 
 struct ControllerAbilities {
-  bool creates = false;     // CreateVolume and DeleteVolume; if false, volumes must already exist
-  bool publishes = false;   // ControllerPublishVolume, ControllerUnpublishVolume
+  // Whether the plugin supports CreateVolume and DeleteVolume. If not, volumes must already exist.
+  bool creates = false;
+  // Whether the plugin supports ControllerPublishVolume and ControllerUnpublishVolume.
+  bool publishes = false;
   bool has_places = false;  // accepts topology requirements
 };
 

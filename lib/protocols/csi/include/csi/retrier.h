@@ -57,7 +57,8 @@ class Retrier {
   Work work_;
   std::unordered_map<std::string, Item> items_;
   std::map<std::string, PluginQueue> queues_;
-  const std::shared_ptr<Retrier*> self_;  // null once destroyed
+  // Callbacks hold a copy. The destructor sets the inner pointer to null, so they do nothing.
+  const std::shared_ptr<Retrier*> self_;
 };
 
 // Returns the delay after this many consecutive failures: 200 ms, doubling up to 10 minutes.

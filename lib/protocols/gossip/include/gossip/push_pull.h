@@ -16,12 +16,12 @@ enum class MemberState : std::uint8_t { kAlive = 0, kSuspect = 1, kDead = 2, kLe
 // One member, as the sender sees it.
 struct Member {
   std::string name;
-  std::string address;  // 4 or 16 bytes
+  std::string address;  // a binary IP address of 4 or 16 bytes
   std::uint32_t port = 0;
   std::string meta;
   std::uint32_t incarnation = 0;
   MemberState state = MemberState::kAlive;
-  std::string versions;  // opaque
+  std::string versions;  // the protocol versions that the member supports ("Vsn" on the wire)
 
   friend bool operator==(const Member&, const Member&) = default;
 };

@@ -61,7 +61,7 @@ class Driver {
 
   const Clock& clock_;
   std::unique_ptr<Loop> loop_;  // null if the caller provides the thread
-  void* multi_ = nullptr;       // CURLM
+  void* multi_ = nullptr;       // libcurl's multi handle (CURLM)
   int epoll_ = -1;
   int wake_ = -1;
   std::map<TimerId, Function<void()>> timers_;

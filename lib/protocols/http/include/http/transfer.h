@@ -36,7 +36,7 @@ struct TransferOptions {
   std::string method = "GET";
   std::string url;
   HeaderList headers;
-  std::string_view body;  // outlives the transfer
+  std::string_view body;  // must outlive the transfer
   bool upload = false;    // the body comes from TransferObserver::OnUpload
   // Whether the server is asked before a large body is sent, which costs a round trip.
   bool expect_continue = false;
@@ -81,7 +81,8 @@ class TransferObserver {
   enum class Verdict : unsigned char { kTaken, kLater, kAbort };
   struct Upload {
     Verdict verdict = Verdict::kTaken;
-    std::size_t count = 0;  // kTaken with no bytes ends the body
+    // The number of bytes provided. kTaken with a count of 0 ends the body.
+    std::size_t count = 0;
   };
 
   virtual ~TransferObserver() = default;
@@ -127,7 +128,7 @@ class Transfer {
 
   Driver& driver_;
   TransferObserver& observer_;
-  void* easy_ = nullptr;  // CURL
+  void* easy_ = nullptr;  // libcurl's easy handle (CURL)
   curl_slist* headers_ = nullptr;
   curl_slist* connect_to_ = nullptr;
   std::function<bool(ssl_ctx_st*)> configure_tls_;

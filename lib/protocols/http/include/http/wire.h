@@ -15,7 +15,7 @@ struct MessageHead {
   std::string method;  // of a request
   std::string target;  // of a request
   int status = 0;      // of a response
-  int version = 11;    // 10 for HTTP/1.0
+  int version = 11;    // 11 for HTTP/1.1, 10 for HTTP/1.0
   bool keep_alive = false;
   std::optional<std::uint64_t> content_length;
   HeaderList headers;  // as they were written

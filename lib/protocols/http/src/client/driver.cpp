@@ -79,7 +79,7 @@ bool Driver::Post(Function<void()> fn) {
     const std::lock_guard lock(mutex_);
     if (stopping_) return false;
     posted_.push_back(std::move(fn));
-    if (posted_.size() > 1) return true;  // woken already
+    if (posted_.size() > 1) return true;  // an earlier call has woken the thread
   }
   eventfd_write(wake_, 1);
   return true;

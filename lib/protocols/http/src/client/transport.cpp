@@ -138,7 +138,9 @@ class DriverTransport final : public Transport {
     Function<void(Result<Reply>)> done_;
     Transfer transfer_;
     std::optional<Driver::TimerId> timer_;
-    std::optional<Duration> silent_for_;  // the time without data, once a slow start is over
+    // The time since the last bytes of the body. It is set only with Request::slow_start, once the
+    // first bytes have arrived.
+    std::optional<Duration> silent_for_;
     bool too_long_ = false;
   };
 

@@ -122,7 +122,8 @@ class Connection::ExchangeImpl final : public Exchange {
   }
 
   const std::shared_ptr<Sockets> sockets_;  // outlives running_
-  const std::shared_ptr<void> running_;     // so that every callback runs, also after Stop
+  // Keeps the server's thread running, so that every callback runs even after Stop.
+  const std::shared_ptr<void> running_;
   Handle handle_;
 };
 

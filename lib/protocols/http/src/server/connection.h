@@ -26,7 +26,7 @@ struct ServerState {
   base::ConnectionLimit clients;
   // The pending handshakes on the listeners that require a certificate.
   base::ConnectionLimit handshakes;
-  std::size_t streams = 0;  // streamed responses
+  std::size_t streams = 0;  // the number of responses that are being streamed
   bool accepting = true;
   std::unordered_set<std::shared_ptr<Connection>> connections;
 };
@@ -85,14 +85,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<AcceptedStream> stream_;  // null once it is closed or handed over
   base::ConnectionLimit::Ticket ticket_;
   std::optional<SteadyTime> deadline_;
-  std::unique_ptr<Timer> timer_;  // never later than the deadline
+  std::unique_ptr<Timer> timer_;  // fires at or before `deadline_`
   SteadyTime timer_due_;
   std::string input_;
   std::unique_ptr<Parser> parser_;
   std::shared_ptr<ServerRequest> request_;  // null once the whole response is sent
   bool idle_ = false;                       // no byte of the request has come
   bool answered_ = false;                   // an earlier request has had its response
-  bool stream_body_ = false;                // see Route
+  bool stream_body_ = false;                // see Route::stream_body
   Function<void()> on_gone_;
 
   // These belong to a streamed response.

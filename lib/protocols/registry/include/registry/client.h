@@ -137,8 +137,9 @@ class Client {
   const std::unique_ptr<http::Transport> transport_;
   const Clock& clock_;
   const ClientOptions options_;
-  std::map<std::string, Token> tokens_;              // by host, repository and login
-  std::map<std::string, SteadyTime> limited_until_;  // by host and user
+  std::map<std::string, Token> tokens_;  // by host, repository and login
+  // When each rate limit ends, by host and user.
+  std::map<std::string, SteadyTime> limited_until_;
   std::set<std::string> plain_loopback_hosts_;  // hosts on loopback that have answered without TLS
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

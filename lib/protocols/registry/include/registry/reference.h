@@ -15,7 +15,8 @@ struct Reference {
   std::string registry;    // "host" or "host:port"; kDockerHub if the name has none
   std::string repository;  // "library/busybox", "team/app"
   std::string tag;         // "latest" if the name has neither tag nor digest
-  std::string digest;      // "sha256:...", or of SHA-384 or SHA-512; may be empty
+  // The digest, such as "sha256:...". SHA-384 and SHA-512 are allowed too. May be empty.
+  std::string digest;
 
   // The name without tag and digest, as engines show it: "busybox", "host:5000/team/app".
   std::string FamiliarName() const;
