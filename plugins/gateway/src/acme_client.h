@@ -15,7 +15,7 @@ namespace api = ::swarmd::v1;
 
 struct OrderOutcome {
   std::string chain = {};  // in PEM; empty if the order has failed
-  std::string error = {};  // says what to check
+  std::string error = {};  // tells the user what to check
   // The time until which the CA refuses further orders, or 0.
   Millis refused_until = 0;
   bool unreachable = false;  // both the HTTP challenge and Probe failed

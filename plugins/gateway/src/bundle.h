@@ -16,7 +16,7 @@ inline constexpr Duration kLocalLifetime = std::chrono::days(90);
 
 struct Bundle {
   std::string pem;                 // the certificate, its chain in order, and the key
-  std::vector<std::string> names;  // in lower case, wildcards too
+  std::vector<std::string> names;  // the host names, including wildcards, in lower case
   Millis begins_at = 0;
   Millis ends_at = 0;
   bool lacks_issuer = false;  // the text had no certificate that signed the first certificate

@@ -18,7 +18,7 @@ namespace swarm::gateway {
 class StartFiles;
 
 struct HaproxyOptions {
-  std::string folder;  // absolute; it holds only the socket
+  std::string folder;  // an absolute path; the folder holds only the socket
   std::string program;
   std::string user;
   std::vector<std::string> addresses;  // to listen on; if empty, all addresses
@@ -58,7 +58,7 @@ class Haproxy {
 
   const HaproxyOptions options_;
   pid_t pid_ = 0;                // of the process that was last seen at the socket
-  std::vector<pid_t> children_;  // not reaped yet
+  std::vector<pid_t> children_;  // child processes that are not reaped yet
 };
 
 }  // namespace swarm::gateway

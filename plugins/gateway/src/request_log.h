@@ -36,7 +36,7 @@ class FailingHosts {
   struct Series {
     SteadyTime first;
     SteadyTime last;
-    RequestCounts counts;  // in hundredths; older counts decay
+    RequestCounts counts;  // multiplied by 100; older counts decay
   };
   std::map<std::string, Series> series_;
 };

@@ -103,7 +103,7 @@ class SiteKeeper final : public ComponentLogic {
   std::set<std::string> unread_secrets_;  // by ID
   std::map<std::string, Host> hosts_;
   DueQueue reviews_;
-  int certificates_in_step_ = 0;  // read or signed in the current step
+  int certificates_in_step_ = 0;  // certificates read or signed in the current step
 
   DueQueue planned_orders_;
   // Renewals precede new orders, so that many new domains cannot make a certificate expire.
@@ -115,8 +115,8 @@ class SiteKeeper final : public ComponentLogic {
   std::string order_obstacle_;  // why the orders that are due do not begin
   Millis waits_for_proxies_since_ = kNever;
 
-  std::map<std::string, api::CertificateAlerts::Alert>
-      alerts_;  // by host; "" for `order_obstacle_`
+  // By host. The alert about `order_obstacle_` has the key "".
+  std::map<std::string, api::CertificateAlerts::Alert> alerts_;
   std::set<std::string> unsaved_hosts_;
   bool unsaved_alerts_ = false;
   std::string save_error_;

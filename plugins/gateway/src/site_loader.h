@@ -51,7 +51,8 @@ class SiteLoader {
 
   Ask ask_;
   int unloaded_ = 0;
-  std::map<std::string, std::string> entries_;          // of the process's map
+  // The entries of HAProxy's lookup map.
+  std::map<std::string, std::string> entries_;
   std::map<std::string, std::string> refused_digests_;  // by host
   std::map<std::string, std::string> refusals_;
 };

@@ -65,7 +65,7 @@ class ImageUpdates final : public ComponentLogic {
   const bool switched_;
   registry::Client client_;
   std::map<Image, Watched> images_;
-  std::map<std::string, Image> followed_;  // by service
+  std::map<std::string, Image> followed_;  // the image that each service follows
   // The registries whose last request got no answer.
   std::map<std::string, RaisedFault> unreachable_registries_;
   std::map<std::string, Status> rollout_errors_;  // by service: why its last rollout failed

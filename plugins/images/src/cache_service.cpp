@@ -598,7 +598,8 @@ class CacheService final : public ComponentLogic {
   TagLookup lookup_;
   PinKeeper pins_;
   bool pins_changed_ = false;
-  std::set<std::string> displaced_;  // from FindDisplaced; managers keep these images too
+  // The last result of FindDisplaced. Managers keep these images too.
+  std::set<std::string> displaced_;
   std::map<std::string, std::map<std::string, OrderedPull>> pulls_;  // by manager and name
   std::set<std::string> nodes_needing_pulls_;  // nodes whose images managers may still have to pull
   std::optional<SteadyTime> last_resolved_;

@@ -85,7 +85,7 @@ class Directory {
   std::map<std::string, Session> sessions_;
   NodeIds managers_;
   std::map<std::string, NodeIds, std::less<>> holders_;
-  std::uint64_t last_id_ = 0;  // of sessions and orders
+  std::uint64_t last_id_ = 0;  // the last ID given to a session or an order
 };
 
 }  // namespace swarm::image_sharing

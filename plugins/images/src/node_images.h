@@ -52,7 +52,7 @@ class NodeImages final : public Provides<images::Images> {
 
   InstanceContext& context_;
   images::StoreOptions options_;
-  std::unique_ptr<Parts> parts_;  // between Start and Stop
+  std::unique_ptr<Parts> parts_;  // set between Start and Stop
 };
 
 Result<NodeImages*> FindNodeImages(InstanceContext& context);

@@ -338,9 +338,11 @@ class DataPlanner {
   const api::DataPlanRequest& request_;
   const std::vector<ServicePtr> planned_;
   const std::set<std::string> removed_;
-  std::set<std::string> names_;                           // names of the planned services
-  std::map<std::string, std::vector<ServicePtr>> users_;  // by the name of the mounted data
-  std::map<std::string, std::set<std::string>> nodes_;    // by the names of services
+  std::set<std::string> names_;  // names of the planned services
+  // The services that mount each volume or path, by its name.
+  std::map<std::string, std::vector<ServicePtr>> users_;
+  // The cached results of NodesOf, by service name.
+  std::map<std::string, std::set<std::string>> nodes_;
   std::set<std::string> sharing_described_;
   std::set<std::string> reported_empty_;  // data already reported as starting empty
   std::set<std::pair<std::string, std::string>> added_texts_;

@@ -16,7 +16,7 @@ namespace swarm::local_volumes {
 
 struct NodeReport {
   std::shared_ptr<const VolumesByName> volumes;  // null until the node has answered this leader
-  Status status;                                 // of the last attempt
+  Status status;                                 // the outcome of the last request to the node
 };
 using NodeReports = std::map<std::string, NodeReport>;  // by node ID
 
@@ -60,8 +60,8 @@ class Inventory {
     bool must_ask_again = false;  // something has changed since the last request
     bool wants_sizes = false;
     bool may_have_rebooted = true;  // the node may have rebooted since its last answer
-    Waiters next;                   // wait for the answer to the next request
-    Waiters current;                // wait for the request in progress
+    Waiters next;                   // callers that wait for the next request's answer
+    Waiters current;                // callers that wait for the request in progress
   };
 
   void OnTask(const Event& event);

@@ -36,7 +36,7 @@ class TieResolver {
   NodeCalls& calls_;
   Inventory& inventory_;
   TieCache& cache_;
-  std::map<std::string, std::unique_ptr<Timer>> timers_;  // by key
+  std::map<std::string, std::unique_ptr<Timer>> timers_;  // by the key of the ties in `cache_`
 };
 
 }  // namespace swarm::local_volumes

@@ -24,12 +24,12 @@ struct VolumeMount {
   bool writable = false;
   bool binds_to_node = false;  // the slot must run on the one node that has this data
   bool templated = false;
-  bool must_exist = false;  // a node that lacks it rejects the task
+  bool must_exist = false;  // a node that lacks the source path rejects the task
   // Set for a read-only folder, or a path that may be a single file. If the path once had content,
   // the task must not start with an empty folder there.
   bool needs_content = false;
   bool external = false;  // a named volume that the Compose file does not declare
-  std::string device{};   // DeviceOf the mount's driver options
+  std::string device{};   // where the volume's files are stored; see DeviceOf
   std::string subpath{};  // normalized, or empty
 };
 

@@ -55,7 +55,7 @@ class VolumeService final : public ComponentLogic {
   const automation::Author author_;
   std::map<std::uint64_t, std::shared_ptr<Operation>> operations_;
   std::uint64_t next_id_ = 0;
-  Copies inherited_locks_;  // locked by the last leader's operations
+  Copies inherited_locks_;  // copies that the previous leader's operations left locked
   kit::Reconciler unlocker_;
   kit::Reconciler predecessors_;  // keyed by the ID of the waiting task
   kit::ServedMethods methods_;

@@ -52,9 +52,11 @@ class CniNetworks final : public Provides<TaskNetworks> {
   const Logger logger_;
   Cabling cabling_;
   std::mutex mutex_;
-  std::vector<std::string> names_;   // of the folder's networks; guarded by mutex_
-  std::vector<std::string> faults_;  // already logged; guarded by mutex_
-  std::set<std::string> tasks_;      // tasks that may be connected; guarded by mutex_
+  // The names of the networks in the configuration folder. Guarded by mutex_.
+  std::vector<std::string> names_;
+  // The configuration faults that were already logged. Guarded by mutex_.
+  std::vector<std::string> faults_;
+  std::set<std::string> tasks_;  // tasks that may be connected; guarded by mutex_
   std::array<std::unique_ptr<Loop>, 4> loops_;
   std::map<std::string, std::unique_ptr<Timer>> retry_timers_;  // by task; guarded by mutex_
 };

@@ -30,7 +30,8 @@ class PeerLearner {
   base::Fd socket_;
   std::map<std::uint32_t, links::Link> tunnels_;  // by their ids
   std::set<base::IpAddress> nodes_;
-  std::map<std::pair<std::uint32_t, base::IpAddress>, base::IpAddress> learnt_;  // task to node
+  // Maps a tunnel ID and a task's address to the address of the task's node.
+  std::map<std::pair<std::uint32_t, base::IpAddress>, base::IpAddress> learnt_;
 };
 
 }  // namespace swarm::network_overlay

@@ -104,13 +104,14 @@ struct PublishedService {
 // that the rules on both sides need.
 struct Uplink {
   std::string name;                        // names the host's interface and the tables
-  std::string host_end;                    // address
-  std::string switch_end;                  // address
-  std::string gateway_subnet;              // of tasks
+  std::string host_end;                    // the address of the host's end
+  std::string switch_end;                  // the address of the switch's end
+  std::string gateway_subnet;              // the subnet of the tasks' gateway addresses
   std::string ingress_subnet;              // empty if this node is not on the ingress network
-  std::string ingress_address;             // of this node
+  std::string ingress_address;             // this node's address on the ingress network
   std::vector<std::string> ingress_nodes;  // addresses of the other swarmd nodes
-  bool ipv6 = false;                       // the family of all addresses here, and of the services
+  // Whether the addresses in this struct, and those of the services, are IPv6.
+  bool ipv6 = false;
 };
 
 // Both return whole tables, which atomically replace older tables of the same name. If several

@@ -19,7 +19,7 @@ struct PublishedPort {
   Protocol protocol = Protocol::kTcp;
   std::uint16_t target = 0;
   std::uint16_t published = 0;
-  bool internal = false;  // see PublishedService
+  bool internal = false;  // the port serves a domain; see PublishedService::internal
 
   friend bool operator==(const PublishedPort&, const PublishedPort&) = default;
 };
@@ -36,13 +36,14 @@ struct Endpoint {
   std::string address;      // without prefix length
   std::string address6;     // the IPv6 twin of `address` (see addresses.h); empty without IPv6
   std::string virtual_ip6;  // the same for `virtual_ip`
-  std::vector<PublishedPort> ports;     // on the ingress network only
-  std::vector<std::string> aliases;     // of the service
-  std::vector<std::string> task_names;  // short container id, hostname
-  bool ready = true;                    // if false, the task gets no new connections
-  bool lost = false;                    // the task's node is dead
-  bool doubtful = false;                // the task's node may be dead
-  bool outranked = false;               // a later task has the same address
+  std::vector<PublishedPort> ports;  // on the ingress network only
+  std::vector<std::string> aliases;  // of the service
+  // The task's own names, such as its short container ID and hostname.
+  std::vector<std::string> task_names;
+  bool ready = true;       // if false, the task gets no new connections
+  bool lost = false;       // the task's node is dead
+  bool doubtful = false;   // the task's node may be dead
+  bool outranked = false;  // a later task has the same address
   // Whether the task's node runs swarmd, which needs no source translation for published ports.
   bool on_swarmd = false;
   bool starting = false;  // not ready yet, but used while no other task is ready

@@ -27,7 +27,7 @@ struct RecordNews {
 class Exchange {
  public:
   struct Options {
-    std::string name;     // see gossip::ParticipantOptions
+    std::string name;     // this node's unique gossip name; see gossip::ParticipantOptions
     std::string address;  // the address at which other nodes reach this node
     std::string local;    // the address to listen on; differs only behind NAT
     std::uint16_t port = 7946;

@@ -10,8 +10,8 @@ namespace swarm::network_overlay {
 
 // The tasks' networks also work without these features.
 struct OptionalFeatures {
-  bool timeouts = true;  // `ct timeout`
-  bool sockets = true;   // `socket transparent`
+  bool timeouts = true;  // nftables supports `ct timeout`
+  bool sockets = true;   // nftables supports `socket transparent`
   bool bridge_tables = true;
 };
 // Only the first call asks the kernel.

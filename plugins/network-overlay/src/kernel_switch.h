@@ -128,7 +128,7 @@ class KernelSwitch final : public Switch {
   std::vector<TunnelKey> keys_;
   std::optional<SwitchEncryption> encryption_;  // set once there is an encrypted network
   std::string firewall_advice_;                 // the firewall advice that was last logged
-  std::string forwarding_rules_;                // see TurnOnForwarding
+  std::string forwarding_rules_;                // the rules that TurnOnForwarding last installed
   TunnelGuard guard_;
   std::string guard_rules_;  // the rules in the kernel, or empty if unknown
 };

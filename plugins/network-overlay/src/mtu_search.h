@@ -33,7 +33,7 @@ class MtuSearch {
   int ceiling_ = 0;
   int size_ = 0;
   int misses_ = 0;              // consecutive losses of probes of the expected size
-  std::optional<Range> range_;  // during a search
+  std::optional<Range> range_;  // set during a search
 };
 
 }  // namespace swarm::network_overlay

@@ -32,7 +32,7 @@ inline constexpr Duration kStaleAfterManager = std::chrono::seconds(20);
 class NamePublisher {
  public:
   struct Options {
-    std::string state_dir;  // of the switch
+    std::string state_dir;  // the switch's state folder
     std::string program;
   };
   // `report` gets the text for kNamesProblemLabel when it changes.
@@ -85,8 +85,10 @@ class NamePublisher {
   std::optional<std::string> problem_;
   // The sockets stay open in swarmd too, so queries queue up while a killed helper is replaced.
   NameHandover state_;
-  base::Fd channel_;             // to the helper that this object has started
-  std::set<std::string> stale_;  // keys of the table
+  base::Fd channel_;  // the socket to the helper that this object has started
+  // The keys in `state_.table` that RemoveStale will remove, unless they are published again. They
+  // include the keys that were inherited from an earlier helper.
+  std::set<std::string> stale_;
   bool restored_ = false;
   bool has_askers_ = false;
   int unanswered_ = 0;  // the number of unanswered SYNCs

@@ -111,7 +111,7 @@ class Server final : public NameServer {
   const NameHandler handler_;
   std::vector<std::shared_ptr<NameListener>> listeners_;
   Names names_;
-  std::unordered_map<std::string, Asker> askers_;  // by address at the gateway
+  std::unordered_map<std::string, Asker> askers_;  // by the task's gateway address
   bool incomplete_ = false;
   std::optional<SteadyTime> warned_;
 };

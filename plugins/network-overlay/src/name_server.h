@@ -29,7 +29,7 @@ struct NamespacePath {
 
 // A task of this node that sends queries, and how to answer them.
 struct Asker {
-  std::vector<std::string> networks;  // ids, in order
+  std::vector<std::string> networks;  // the IDs of the task's networks, in order
   std::vector<std::string> servers;   // upstream servers; if empty, those of the host
   // False if the task is on internal networks only. Its queries are then not forwarded to the
   // host's servers, because it could leak data in them.
@@ -42,7 +42,7 @@ struct Asker {
 struct NameServerOptions {
   // Lists the host's servers. It is read for each forwarded query, so changes take effect at once.
   std::string resolv_conf = "/etc/resolv.conf";
-  std::uint16_t port = 53;  // of the upstream servers
+  std::uint16_t port = 53;  // the port of the upstream servers
   // If a server has not answered within this time, the next server is asked as well.
   std::chrono::milliseconds next_after{1500};
   // The timeout for the last server.

@@ -99,17 +99,20 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // A network that a task of this node, or the node's published ports, are on.
   struct Network {
     OverlayNetwork network;
-    bool installed = false;          // in the kernel
-    std::set<std::string> tasks;     // IDs of this node's tasks
-    Endpoints endpoints;             // of all nodes
-    Endpoints listed;                // an endpoint without address per service in `name_lists_`
-    Peers peers;                     // of all nodes
+    bool installed = false;       // the network is set up in the kernel
+    std::set<std::string> tasks;  // IDs of this node's tasks
+    Endpoints endpoints;          // the endpoints on all nodes
+    // One endpoint, without an address, for each service in `name_lists_`.
+    Endpoints listed;
+    Peers peers;                     // the peers on all nodes
     std::set<std::string> disputed;  // disputed addresses that were logged already
-    std::map<std::string, gossip::Record> swarmds;  // of kNodeTable, by record id
+    // The records of kNodeTable, in which swarmd nodes announce themselves, by record key.
+    std::map<std::string, gossip::Record> swarmds;
     std::map<std::string, VirtualIp> virtual_ips;
-    std::vector<PublishedService> ports;      // of the ingress network
-    std::map<RecordId, std::string> records;  // of other nodes
-    std::set<RecordId> recalled;              // from the snapshot, and not yet resent
+    std::vector<PublishedService> ports;      // set only on the ingress network
+    std::map<RecordId, std::string> records;  // the values of other nodes' gossip records
+    // The records that were loaded from the snapshot, and that their owners have not resent yet.
+    std::set<RecordId> recalled;
     // The services whose records vanished with a lost node: maps their IDs to that node's address.
     // They are forgotten once any node answers, or that node's address is in `given_up_addresses_`.
     std::map<std::string, std::string> lost_services;
@@ -278,9 +281,11 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // Participant::KeepWhileMachinesAnswer.
   std::optional<std::vector<std::string>> given_up_addresses_;
   std::unique_ptr<Timer> save_snapshot_;
-  std::map<std::string, std::unique_ptr<Timer>> resync_timers_;  // by recalled member
+  // By the name of each member that was loaded from the snapshot. When a timer fires, the records
+  // that the member has not resent are dropped.
+  std::map<std::string, std::unique_ptr<Timer>> resync_timers_;
   std::vector<pb::EncryptionKey> all_keys_;
-  std::vector<std::string> keys_;  // for gossip
+  std::vector<std::string> keys_;  // the encryption keys for gossip
   std::vector<TunnelKey> tunnel_keys_;
   Status encryption_support_;       // an error if the kernel cannot encrypt
   bool encrypts_all_ = false;       // the cluster's setting
@@ -289,7 +294,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::string ingress_;         // id of the ingress network
   std::string ingress_record_;  // ID of the record with this node's ingress address
   Members members_;
-  std::optional<std::string> overlaps_;  // as they were last reported
+  std::optional<std::string> overlaps_;  // the subnet overlaps that were last reported
   std::map<std::string, Network> networks_;
   std::map<std::string, Task> tasks_;
   std::set<std::string> announced_early_;  // ids of tasks that are not connected yet
@@ -322,7 +327,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Timer> hung_label_;  // removes the hung-helper label
   const conditions::Condition hung_{parts_.conditions, conditions::kHelperHung};
   std::unique_ptr<HostWatch> host_watch_;
-  std::map<int, std::unique_ptr<Timer>> withdrawals_;  // see Delay
+  std::map<int, std::unique_ptr<Timer>> withdrawals_;  // the timers that Delay has started
   int last_withdrawal_ = 0;
   bool follows_compose_ = false;   // see defaults::FollowsCompose
   bool confirms_silence_ = false;  // confirms to the dispatcher that other machines are off

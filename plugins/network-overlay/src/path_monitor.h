@@ -38,7 +38,7 @@ class PathMonitor {
     std::uint16_t tunnel_port = 0;
     std::uint16_t gossip_port = 0;
     int ingress_mtu = 0;
-    int overhead = 0;         // of the ingress network's tunnels
+    int overhead = 0;         // the bytes that the ingress network's tunnels add to a packet
     bool probe_ports = true;  // if false, PortChecks is not used
   };
   PathMonitor(Parts parts, std::unique_ptr<Echoes> echoes);

@@ -47,14 +47,15 @@ class Peers {
     std::string member;
     std::uint64_t number = 0;  // later claims have larger numbers
   };
-  using Claims = std::map<std::string, Claim>;  // by id
+  using Claims = std::map<std::string, Claim>;  // by record key
 
   const Claims& Find(const std::string& address) const;
   static bool HasLater(const Claims& claims, std::uint64_t version, const Members& members);
   static const Claim& Best(const Claims& claims, const Members& members);
 
-  std::map<std::string, Claims> claims_;          // by address without prefix; none is empty
-  std::map<std::string, std::string> addresses_;  // by id
+  // By address, without the prefix length. Every entry has at least one claim.
+  std::map<std::string, Claims> claims_;
+  std::map<std::string, std::string> addresses_;  // by record key
   std::uint64_t last_number_ = 0;
 };
 

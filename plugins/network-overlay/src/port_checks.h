@@ -86,7 +86,8 @@ class PortChecks {
   const PortCheckOptions options_;
   Send send_;
   std::map<Key, Check> checks_;
-  std::vector<std::string> ipv4_nodes_;  // the forwarding check uses them in turn
+  // The nodes with IPv4 addresses. The forwarding check probes them in turn.
+  std::vector<std::string> ipv4_nodes_;
   std::size_t next_node_ = 0;
   bool tried_forwarding_ = false;
   bool tried_ports_ = false;

@@ -54,8 +54,9 @@ class PublishedPorts {
 
   Runtime& runtime_;
   const Logger log_;
-  std::unique_ptr<PortKeeper> keeper_;                  // null until a port is published
-  std::set<std::pair<Protocol, std::uint16_t>> taken_;  // by this node
+  std::unique_ptr<PortKeeper> keeper_;  // null until a port is published
+  // The ports that this node has reserved through `keeper_`.
+  std::set<std::pair<Protocol, std::uint16_t>> taken_;
   std::set<std::pair<Protocol, std::uint16_t>> refused_;
   Status first_refusal_;
   links::Ruleset ruleset_;

@@ -36,7 +36,7 @@ constexpr int kSmallEcho = 64;
 struct Reach::Peer {
   // One round of echoes.
   struct EchoRound {
-    std::map<std::uint16_t, int> sizes;  // by number
+    std::map<std::uint16_t, int> sizes;  // the size of each echo, by its sequence number
     int largest_answered = 0;
     bool last_answered = false;
     SteadyTime asked;
@@ -48,7 +48,8 @@ struct Reach::Peer {
   Verdict tunnel;
   MtuSearch search;
   int route_mtu = 0;
-  bool answered = true;                  // in the last round, if there was one
+  // Whether the peer answered an echo in the last round. True before the first round.
+  bool answered = true;
   std::map<std::string, Verdict> ports;  // reported through RecordPortResult
 };
 

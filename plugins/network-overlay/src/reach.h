@@ -51,8 +51,8 @@ struct ReachPeer {
 
 struct ReachOptions {
   std::uint16_t tunnel_port = 4789;
-  int mtu = 1450;     // of the ingress network
-  int overhead = 50;  // of the ingress network's tunnels
+  int mtu = 1450;     // the MTU of the ingress network
+  int overhead = 50;  // the bytes that the ingress network's tunnels add to a packet
 };
 
 // Threading: [loop].

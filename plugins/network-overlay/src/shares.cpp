@@ -8,7 +8,8 @@ struct Shares::State {
   const std::size_t all;
   const std::size_t of_each;
   std::size_t taken = 0;
-  std::map<std::string, std::size_t> taken_by{};  // tasks that have none are absent
+  // The number of shares that each task holds. A task that holds no share has no entry.
+  std::map<std::string, std::size_t> taken_by{};
 };
 
 Shares::Shares(std::size_t all, std::size_t of_each)

@@ -66,12 +66,12 @@ struct RemotePeer {
 // How a task's namespace is to be connected.
 struct TaskPlug {
   struct Interface {
-    std::string network;  // id
+    std::string network;  // the network's ID
     std::string address;  // with prefix length
     std::string mac;
   };
   std::string task_id;
-  std::string network_namespace;  // path
+  std::string network_namespace;  // the path of the task's namespace
   std::vector<Interface> interfaces;
   bool outside = true;   // false if the task is on internal networks only
   bool sctp = false;     // the task publishes an SCTP port
@@ -94,13 +94,16 @@ struct TunnelKey {
 };
 
 struct SwitchOptions {
-  std::string state_dir;       // tells the switches of several nodes on one machine apart
-  std::string helper;          // path of the program that holds the namespace
-  std::string tunnel_address;  // this node's; if empty, tasks reach only local tasks
+  std::string state_dir;  // tells the switches of several nodes on one machine apart
+  std::string helper;     // path of the program that holds the namespace
+  // This node's address for tunnels. If it is empty, tasks reach only the tasks on this node.
+  std::string tunnel_address;
   std::uint16_t tunnel_port = 4789;
-  std::string gateway_subnet = "169.254.64.0/18";  // of the tasks' addresses at the gateway
+  // The subnet from which tasks get their addresses at the gateway.
+  std::string gateway_subnet = "169.254.64.0/18";
   std::string private_address = {};  // the local address behind a NAT; empty without NAT
-  std::vector<base::IpPrefix> trusted_sources = {};  // of tunnel packets, besides the members
+  // The sources from which tunnel packets are accepted, in addition to the cluster's members.
+  std::vector<base::IpPrefix> trusted_sources = {};
 };
 
 // Threading: one caller at a time. Calls reach the kernel before they return.

@@ -47,7 +47,8 @@ class SwitchHolder {
   base::Fd lock_;
   std::string name_;
   bool used_before_;
-  std::string wakeups_;  // of the helper, at the last call of EndIfHung
+  // The kernel's count of the helper's wakeups, as of the last call of EndIfHung.
+  std::string wakeups_;
   int checks_without_wakeup_ = 0;
 };
 

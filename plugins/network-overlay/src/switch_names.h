@@ -11,11 +11,14 @@
 namespace swarm::network_overlay {
 
 inline constexpr const char* kGateway = "gateway";  // the bridge for tasks' outbound traffic
-inline constexpr const char* kUplink = "uplink";    // the switch's end
-inline constexpr const char* kBridge = "n-";        // of an overlay network
+inline constexpr const char* kUplink = "uplink";    // the switch's end of the uplink
+// The name prefix of an overlay network's bridge.
+inline constexpr const char* kBridge = "n-";
 inline constexpr const char* kTunnel = "vx";
-inline constexpr const char* kTaskPort = "g-";     // of a task, on the bridge that is its gateway
-inline constexpr const char* kNetworkPort = "t-";  // of a task, on a network's bridge
+// The name prefix of a task's port on the bridge that is its gateway.
+inline constexpr const char* kTaskPort = "g-";
+// The name prefix of a task's port on a network's bridge.
+inline constexpr const char* kNetworkPort = "t-";
 
 // Computes the FNV-1a hash.
 inline std::uint64_t HashOf(std::string_view text) {

@@ -17,7 +17,7 @@ namespace swarm::network_overlay {
 // so that a later run can recover it.
 struct PluggedTask {
   std::string id;
-  std::uint32_t address = 0;   // at the gateway
+  std::uint32_t address = 0;   // the task's address at the gateway
   std::size_t interfaces = 0;  // one for each network
   bool outside = true;
   // The remaining members are unknown until this run has plugged the task.
@@ -25,11 +25,13 @@ struct PluggedTask {
   bool standalone = false;
   // The names of the interfaces in the task's namespace, ordered like `networks`.
   std::vector<std::string> interface_names = {};
-  std::size_t way_out = 0;                       // index of the interface to the gateway
-  std::vector<links::Prefix> other_routes = {};  // see FitBesideOtherNetworks
+  std::size_t way_out = 0;  // index of the interface to the gateway
+  // The destinations of the routes that a container engine made. See FitBesideOtherNetworks.
+  std::vector<links::Prefix> other_routes = {};
   std::vector<std::string> networks = {};
   std::optional<links::NetworkNamespace> space = {};
-  std::optional<links::NftSocket> nftables = {};  // in `space`, if it has networks
+  // A socket in the namespace `space`. It is set if the task has networks.
+  std::optional<links::NftSocket> nftables = {};
 
   // Returns the names of the task's cables in the switch.
   std::vector<std::string> Ports() const;
@@ -38,9 +40,9 @@ struct PluggedTask {
 };
 
 struct VethPair {
-  std::string port;  // in the switch
+  std::string port;  // the name of the end in the switch
   int bridge = 0;
-  std::string name;  // in the task's namespace
+  std::string name;  // the name of the end in the task's namespace
   std::string mac;
   int mtu = 0;
   links::Prefix address;

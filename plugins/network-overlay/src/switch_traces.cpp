@@ -12,7 +12,7 @@
 namespace swarm::network_overlay {
 namespace {
 
-constexpr std::size_t kPrefixSize = 5;  // "swarm"
+constexpr std::size_t kPrefixSize = 5;  // the length of "swarm"
 constexpr std::size_t kNameSize = 13;
 
 void TurnOffForwardingUnlessNeeded(const std::string& leaving) {

@@ -23,7 +23,7 @@ namespace swarm::network_overlay {
 
 struct TaskTarget {
   std::string node;        // the address of the task's node; empty for this node
-  std::uint16_t port = 0;  // of the routing mesh
+  std::uint16_t port = 0;  // the port of the routing mesh
   bool for_domain = false;
   // The probe's destination. For a domain it is sent from the host, like the proxy's requests.
   // Otherwise it is sent from the switch, which is where the task is chosen.
@@ -60,7 +60,7 @@ class TaskChecks {
     std::optional<SteadyTime> sent;
     std::unique_ptr<SynProbe> probe;
     Verdict verdict;
-    Verdict accepts;         // counts every refusal as a failure
+    Verdict accepts;         // like `verdict`, but every refused connection is a failure
     int contradictions = 0;  // answers in a row that contradict the verdict
     bool has_accepted = false;
   };

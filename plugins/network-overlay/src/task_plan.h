@@ -15,7 +15,7 @@ namespace swarm::network_overlay {
 struct PlannedNetwork {
   OverlayNetwork network;
   std::string address;  // with prefix length
-  Endpoint endpoint;    // without id and member
+  Endpoint endpoint;    // its `id` and `member` are not set
   bool of_own_stack = false;
 };
 

@@ -53,7 +53,7 @@ class Handovers {
   ComponentContext& context_;
   TaskWrites& writes_;
   Callbacks callbacks_;
-  std::unordered_map<std::string, Followed> followed_;  // by successor
+  std::unordered_map<std::string, Followed> followed_;  // by the successor's task ID
   // Successors, indexed by their own ID, their predecessor's ID, and the IDs of both tasks' nodes.
   std::unordered_map<std::string, std::set<std::string>> successors_by_object_;
 };

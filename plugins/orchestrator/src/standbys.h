@@ -31,7 +31,7 @@ class Standbys {
 
  private:
   struct Watched {
-    std::map<std::string, KeptSlot> slots;  // by kept task
+    std::map<std::string, KeptSlot> slots;  // by the ID of the kept task
     std::unique_ptr<Timer> timer;
     std::unique_ptr<Timer> deadline;  // the earliest deadline of the service's slots
     bool queued = false;

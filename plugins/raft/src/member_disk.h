@@ -167,7 +167,7 @@ class MemberDisk {
   Runtime& runtime_;
   const consensus::Options options_;
   const Logger log_;
-  const std::shared_ptr<Loop> loop_;  // the owner's
+  const std::shared_ptr<Loop> loop_;  // the owner's loop
   Owner& owner_;
   ReplicatedState* state_ = nullptr;
   std::atomic<bool> stopping_{false};
@@ -176,7 +176,7 @@ class MemberDisk {
   DiskWatch watch_;
 
   mutable std::mutex mutex_;  // guards the next three members, which [disk] uses too
-  std::deque<Ready> queue_;   // to be written
+  std::deque<Ready> queue_;   // the batches that wait to be written
   bool writing_ = false;
   int unreported_ = 0;  // writes that were begun, but not yet reported to the owner
 
@@ -203,8 +203,9 @@ class MemberDisk {
 
   consensus::SnapshotRules rules_;
   Index snapshot_index_;
-  std::uint64_t bytes_since_snapshot_ = 0;  // of the entries that were applied
-  std::uint64_t snapshot_bytes_ = 0;        // the size of the last snapshot
+  // The payload bytes of the entries that were applied since the last snapshot.
+  std::uint64_t bytes_since_snapshot_ = 0;
+  std::uint64_t snapshot_bytes_ = 0;  // the size of the last snapshot
   Index next_snapshot_try_;
   RaisedFault unsaved_snapshot_;
   bool snapshotting_ = false;

@@ -22,10 +22,10 @@ namespace swarm::rebalancer {
 
 struct Options {
   std::size_t moves = 2;         // the maximum number of concurrent moves
-  Duration pause{};              // between the beginnings of two moves
+  Duration pause{};              // the time between the beginnings of two moves
   Duration steady{};             // how long a node must be ready, and a task exist, before a move
   Duration patience{};           // how long a new task may take to start
-  std::uint64_t difference = 2;  // see Rules
+  std::uint64_t difference = 2;  // see Rules::difference
   const constraint::PlacementAffinity* affinity = nullptr;
   int min_defaults = 1;
   bool only_labelled = false;

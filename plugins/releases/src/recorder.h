@@ -82,9 +82,12 @@ class Recorder {
   bool unsaved_ = false;
   bool has_rollout_ = false;
   bool needs_digests_ = false;
-  std::map<std::string, std::string> restarted_by_;  // by the names of services
-  std::optional<WallTime> written_at_;  // of the newest release's last write, if it was seen
-  std::set<std::string> failing_;       // the names of services, as of the last Assess
+  // The user who restarted each service, by service name. AddDigests uses and clears the entries.
+  std::map<std::string, std::string> restarted_by_;
+  // The time of the newest release's last write, if this recorder saw that write.
+  std::optional<WallTime> written_at_;
+  // The names of the services that were failing at the last call of Assess.
+  std::set<std::string> failing_;
   Health health_ = Health::kUnderWay;
   WallTime health_since_;
   std::string failure_reason_;  // the reason, if `health_` is kFailing

@@ -55,7 +55,7 @@ class VolumeTable {
  private:
   struct Entry {
     VolumePtr volume;                               // null if the volume does not exist (yet)
-    std::map<std::string, int, std::less<>> nodes;  // mounts, by node
+    std::map<std::string, int, std::less<>> nodes;  // the number of mounts, by node
     int users = 0;
     int writers = 0;
   };

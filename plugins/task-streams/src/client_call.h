@@ -46,7 +46,9 @@ class ClientCall final : public Call, public std::enable_shared_from_this<Client
   std::unique_ptr<Timer> ask_others_;
   std::unique_ptr<Timer> give_up_;
 
-  std::vector<OtherManager> asked_;  // a relayed stream needs its channel
+  // The other managers that were asked. They are kept because a relayed stream needs its manager's
+  // channel.
+  std::vector<OtherManager> asked_;
   std::shared_ptr<task_link::Link> link_;
 };
 

@@ -41,7 +41,8 @@ class UsageMetrics {
 
   Metrics& metrics_;
   const std::size_t max_named_;
-  std::unordered_map<std::string, std::uint64_t> missing_;  // by service, if it lacks tasks
+  // The number of missing tasks, by service ID. A service that lacks no task has no entry.
+  std::unordered_map<std::string, std::uint64_t> missing_;
   std::unordered_map<std::string, task_counts::Verdict> verdicts_;
   std::unordered_map<std::string, std::vector<swarmd::v1::VolumeNotice>> notices_;
   const std::shared_ptr<Counter> failures_;

@@ -29,7 +29,7 @@ class FailedLogins {
 
   audit::Recorder* const recorder_;
   Loop& loop_;
-  std::uint64_t count_ = 0;  // in this minute
+  std::uint64_t count_ = 0;  // the failed logins in this minute
   std::string last_address_;
   std::unique_ptr<Timer> timer_;  // set from the first failure of a minute until its end
 };

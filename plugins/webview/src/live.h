@@ -35,7 +35,7 @@ class Live {
     std::shared_ptr<http::Exchange> exchange;
     access::Caller caller;
     std::unique_ptr<Registration> on_grant_end;
-    std::uint32_t changed = 0;  // tables, one bit each
+    std::uint32_t changed = 0;  // one bit for each table that changed since the last message
     // Shared with callbacks of the server's thread.
     struct State {
       std::atomic<bool> busy = false;  // the browser has not taken the last message yet

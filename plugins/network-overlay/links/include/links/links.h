@@ -132,12 +132,14 @@ class Links {
 
   // Returns the permanent entries.
   Result<std::vector<Neighbour>> Neighbours(int link) const;
-  Result<Neighbour> FindNeighbour(int link, const base::IpAddress& address) const;  // kNotFound
+  // Fails with kNotFound if there is no such entry.
+  Result<Neighbour> FindNeighbour(int link, const base::IpAddress& address) const;
   Status SetNeighbour(int link, const Neighbour& neighbour);
   Status RemoveNeighbour(int link, const base::IpAddress& address);
   Result<std::vector<Forwarding>> Forwardings(int tunnel) const;
   Status SetForwarding(int tunnel, const Forwarding& forwarding);
-  Result<Forwarding> FindForwarding(int tunnel, const std::string& mac) const;  // kNotFound
+  // Fails with kNotFound if there is no such entry.
+  Result<Forwarding> FindForwarding(int tunnel, const std::string& mac) const;
   // Does nothing if the MAC is behind another node.
   Status RemoveForwarding(int tunnel, const Forwarding& forwarding);
   // Makes the bridge forget that it has seen the MAC behind this port.

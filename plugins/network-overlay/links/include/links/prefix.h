@@ -18,7 +18,7 @@ struct Prefix {
   bool Contains(std::uint32_t other) const { return ((address ^ other) & mask()) == 0; }
   // Returns the subnet: 10.0.1.0/24 for 10.0.1.7/24.
   Prefix Subnet() const { return {address & mask(), bits}; }
-  std::string ToString() const;  // with "/24"
+  std::string ToString() const;  // such as "10.0.1.7/24"
   operator base::IpPrefix() const { return {address, bits}; }
 
   friend bool operator==(const Prefix&, const Prefix&) = default;

@@ -23,9 +23,10 @@ struct FilterRule {
   // The names that the interfaces must have; a prefix ends with "*".
   std::string iifname = {};
   std::string oifname = {};
-  bool other_matches = false;  // besides the interface names and a rate limit
-  bool limited = false;        // the rule has a rate limit
-  bool counts = false;         // the rule has a counter
+  // Whether the rule has conditions other than the interface names and a rate limit.
+  bool other_matches = false;
+  bool limited = false;  // the rule has a rate limit
+  bool counts = false;   // the rule has a counter
   std::string comment = {};
 };
 

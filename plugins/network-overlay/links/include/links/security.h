@@ -32,7 +32,7 @@ struct SecurityPolicy {
 
   base::IpAddress from;
   base::IpAddress to;
-  std::uint16_t port = 0;  // of the receiver
+  std::uint16_t port = 0;  // the destination port
   std::uint32_t mark = 0;  // 0 matches any mark
   std::uint32_t index = 0;
   Kind kind = Kind::kEncrypt;
