@@ -442,7 +442,8 @@ struct Row {
   std::string_view message;
   std::string_view fields;  // separated by blanks
   Right right = Right::kFree;
-  ValueCheck check_value = nullptr;  // limits the values
+  // If set, this function checks the message and collects the values that a deployer may not set.
+  ValueCheck check_value = nullptr;
 };
 
 using enum Right;

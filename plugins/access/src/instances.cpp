@@ -89,7 +89,7 @@ class ManagerInstance final : public Instance {
   const std::shared_ptr<GrantTable> table_;
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<Guard> guard_;
-  const std::shared_ptr<OwnerClaims> claims_;  // the filter, around the guard
+  const std::shared_ptr<OwnerClaims> claims_;  // the call filter, which wraps `guard_`
   const std::shared_ptr<OwnerUpkeep> upkeep_;
   const std::shared_ptr<GrantService> service_;
   std::unique_ptr<Registration> filter_;

@@ -65,7 +65,7 @@ class OwnerClaims final : public CallFilter, public std::enable_shared_from_this
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<GrantTable> table_;
   std::shared_ptr<Channel> own_channel_;               // [loop]
-  std::map<std::string, std::size_t> pending_claims_;  // [loop] pending claims, by grant
+  std::map<std::string, std::size_t> pending_claims_;  // [loop] the number of claims, by grant
 };
 
 }  // namespace swarm::access

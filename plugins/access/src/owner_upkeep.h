@@ -13,7 +13,7 @@ namespace swarm::access {
 
 struct OwnerChanges {
   std::vector<Owner> missing;
-  std::vector<std::string> obsolete;  // IDs of records
+  std::vector<std::string> obsolete;  // the IDs of owner records to remove
 };
 
 // In a cluster without deployers, `missing` is always empty.

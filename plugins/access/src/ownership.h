@@ -79,7 +79,9 @@ class Ownership {
   mutable std::vector<std::pair<std::string, OwnerEntry>> volume_patterns_;
   mutable std::optional<OwnerTable> images_;
   mutable std::optional<std::set<std::string>> stacks_;  // all stacks that have an object
-  mutable std::set<std::string> other_stacks_;           // in lower case, as the store compares
+  // The stacks that the caller may not see. They are in lower case, because the store ignores case
+  // when it compares names.
+  mutable std::set<std::string> other_stacks_;
 };
 
 }  // namespace swarm::access

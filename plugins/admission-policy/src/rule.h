@@ -45,9 +45,11 @@ class Rule {
 
   std::string text_;
   std::string service_ = "*";
-  std::vector<std::pair<std::string, std::string>> labels_;  // name, pattern; all must match
+  // Pairs of a label's name and a pattern for its value. All pairs must match.
+  std::vector<std::pair<std::string, std::string>> labels_;
   From from_ = From::kAnybody;
-  std::string caller_name_;  // the node's id, the role or the name
+  // Depending on `from_`: a node ID, a role, a grant's name or a certificate's name.
+  std::string caller_name_;
   std::vector<privileges::Grant> grants_;
 };
 

@@ -12,9 +12,9 @@ namespace swarm::agent {
 
 struct DiskSample {
   std::string path;
-  std::uint64_t size = 0;      // bytes, like the next two
-  std::uint64_t free = 0;      // available to every user
-  std::uint64_t writable = 0;  // available to this process, which may use root's reserve
+  std::uint64_t size = 0;      // in bytes
+  std::uint64_t free = 0;      // the bytes available to every user
+  std::uint64_t writable = 0;  // the bytes available to this process, which may use root's reserve
   std::uint64_t inodes = 0;    // 0 if the file system has no fixed number
   std::uint64_t free_inodes = 0;
 };

@@ -36,8 +36,9 @@ class ExecutorHealth {
     bool asking = false;
     bool answered = false;  // has answered at least once
     std::optional<SteadyTime> failing_since;
-    std::string reason;   // why the executor is unavailable; empty if it is available
-    std::string allowed;  // its privileges::kAllowedByLabel; empty if it has none
+    std::string reason;  // why the executor is unavailable; empty if it is available
+    // The value of the executor's label privileges::kAllowedByLabel, or "" without that label.
+    std::string allowed;
   };
 
   const Logger log_;

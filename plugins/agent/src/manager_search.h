@@ -30,11 +30,11 @@ class ManagerSearch : public std::enable_shared_from_this<ManagerSearch> {
   const std::shared_ptr<ManagerSource> managers_;
   TaskNetworks* const networks_;  // may be null
   Gateway& gateway_;
-  std::shared_ptr<Channel> local_channel_;  // null until the first notice
+  std::shared_ptr<Channel> local_channel_;  // a channel to this node; opened on first use
   std::shared_ptr<attachment::ManagerNotices::NoticeWatcher> watcher_;
   std::optional<SteadyTime> lost_since_;
   SteadyTime next_try_;
-  bool advised_ = false;  // the advice was logged since lost_since_
+  bool advised_ = false;  // "No manager answers" has been logged since `lost_since_`
 };
 
 }  // namespace swarm::agent

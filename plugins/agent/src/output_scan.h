@@ -41,7 +41,9 @@ class OutputScan {
   std::deque<Source> sources_;
   // The read position in the first source.
   task_output::LogPosition position_;
-  std::uint64_t last_file_ = 0;  // set once per task, so a fast writer cannot prolong the scan
+  // The number of the last log file to read. It is set once per task, so that a task that writes
+  // fast cannot prolong the scan.
+  std::uint64_t last_file_ = 0;
   std::unique_ptr<File> file_;
 };
 

@@ -42,8 +42,8 @@ class StrayTasks {
 
  private:
   FileSystem& files_;
-  std::multimap<std::string, int> supervisors_;  // by the id of a task or a container
-  std::multimap<int, int> children_;             // by parent
+  std::multimap<std::string, int> supervisors_;  // PIDs, by task ID or container ID
+  std::multimap<int, int> children_;             // PIDs, by the parent's PID
 };
 
 }  // namespace swarm::agent

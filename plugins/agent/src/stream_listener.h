@@ -64,7 +64,7 @@ class StreamListener : public std::enable_shared_from_this<StreamListener> {
   Parts parts_;
   std::shared_ptr<Channel> session_;  // null without a session
   kit::ManagerStream<::swarmd::v1::ListenForOrdersRequest, ::swarmd::v1::TaskStreamOrder> orders_;
-  std::set<std::string> tried_;  // the addresses of this round
+  std::set<std::string> tried_;  // the addresses of the managers that were tried in this round
   bool no_broker_ = true;        // no manager that was tried in this round has a broker
   std::int64_t failed_rounds_ = 0;
   std::uint64_t next_key_ = 0;

@@ -51,7 +51,8 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
   Parts parts_;
   std::shared_ptr<task_link::FrameStream> link_;
   std::unique_ptr<TaskStream> stream_;
-  std::optional<std::uint32_t> checksum_;  // of a volume's archive so far
+  // The CRC-32C of the data transferred so far. It is set only for a volume's archive.
+  std::optional<std::uint32_t> checksum_;
   bool is_connection_ = false;
   bool input_ended_ = false;  // also set when the task accepts no more input
   bool output_ended_ = false;

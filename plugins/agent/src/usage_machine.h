@@ -15,7 +15,7 @@ namespace swarm::agent {
 struct MachineSample {
   std::optional<std::uint64_t> cpu_nanos;  // since the machine started
   std::optional<std::uint64_t> memory_bytes;
-  std::uint64_t available_bytes = 0;  // known together with `memory_bytes`
+  std::uint64_t available_bytes = 0;  // valid only if `memory_bytes` is set
 };
 
 // `stat` and `meminfo` are the beginnings of /proc/stat and /proc/meminfo.
@@ -32,7 +32,7 @@ MachineSample TightestMemory(FileSystem& files, MachineSample machine);
 // raised. It then clears only when the free memory is 25% above the threshold.
 std::string JudgeMemory(const MachineSample& sample, bool held);
 
-using MemoryByService = std::map<std::string, std::uint64_t>;  // bytes by name
+using MemoryByService = std::map<std::string, std::uint64_t>;  // bytes, by service name
 
 // Returns the service that uses the most memory, or "". The `former` answer stays until another
 // service uses a quarter more, because the answer is part of the node's description, and each

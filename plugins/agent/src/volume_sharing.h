@@ -44,11 +44,12 @@ class VolumeSharing final : public StartStep, public std::enable_shared_from_thi
     std::string slot;  // a SlotVolumesKey, or ""
     std::vector<Wanted> volumes;
     std::vector<std::string> possible_slot_names;  // sources that may name a slot's volume
-    std::set<std::string> targets;                 // of all its mounts
+    std::set<std::string> targets;                 // the targets of all the task's mounts
     bool asked = false;
     bool needs_own_list = false;
     Status status{Code::kUnavailable, ""};
-    std::map<std::string, NodeVolume> borrowed;  // by target
+    // The volumes that the task uses from other executors, by mount target.
+    std::map<std::string, NodeVolume> borrowed;
   };
   // By name, and also by SlotVolumesKey.
   using Index = std::multimap<std::string, const NodeVolume*>;

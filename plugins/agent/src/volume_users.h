@@ -41,7 +41,8 @@ class VolumeUsers final : public StartStep {
  private:
   struct User {
     std::vector<std::string> keys;  // names, sources of bind mounts, and a SlotVolumesKey
-    std::set<std::string> covered;  // targets with an explicit mount, and so without a slot volume
+    // The targets of the task's explicit mounts. The task uses no slot volume at these paths.
+    std::set<std::string> covered;
     std::set<std::string> written;  // names and paths that are mounted writable
     bool acquired = false;
   };
@@ -51,9 +52,10 @@ class VolumeUsers final : public StartStep {
   };
 
   Function<void(const std::string&)> resume_;
-  std::unordered_map<std::string, User> tasks_;         // by id
-  std::set<std::pair<std::string, std::string>> uses_;  // an entry of User::keys, a task ID
-  std::multimap<std::string, HeldLock> locks_;          // by key
+  std::unordered_map<std::string, User> tasks_;  // by id
+  // Pairs of an entry of User::keys and that user's task ID.
+  std::set<std::pair<std::string, std::string>> uses_;
+  std::multimap<std::string, HeldLock> locks_;  // by key
   std::set<std::string> waiting_;
 };
 

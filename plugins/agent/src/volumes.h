@@ -63,7 +63,7 @@ class Volumes final : public StartStep {
     bool wanted = false;  // the managers want the volume on this node
     bool mounted = false;
     bool unmount_awaited = false;         // a manager waits for the report that it is unmounted
-    std::string failure;                  // of the last attempt
+    std::string failure;                  // the error of the last attempt, or ""
     std::set<std::string> users;          // tasks that keep the volume mounted
     std::set<std::string> waiting_tasks;  // tasks that wait for the mount
   };
@@ -85,7 +85,7 @@ class Volumes final : public StartStep {
 
   Parts parts_;
   std::map<std::string, Entry> entries_;
-  std::map<std::string, std::vector<std::string>> volumes_of_;  // by task id
+  std::map<std::string, std::vector<std::string>> volumes_of_;  // volume IDs, by task ID
   std::vector<Function<void()>> leave_callbacks_;
   std::unique_ptr<csi::Retrier> retrier_;  // null after Close
 };

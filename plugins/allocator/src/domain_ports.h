@@ -53,11 +53,12 @@ class DomainPorts {
   std::uint16_t TakeUnusedPort(const pb::Service& service, std::uint16_t target);
 
   Serial<std::uint32_t> numbers_;
-  std::map<std::string, mesh::MeshPorts> ports_;               // by service
-  std::map<std::string, std::vector<domains::Route>> routes_;  // as of the last allocation
-  std::map<std::string, domains::Protection> protections_;     // as of the last allocation
-  std::map<std::string, std::vector<Use>> uses_of_;            // by task or service
-  std::map<Use, std::size_t> uses_;  // how many tasks and services share each use
+  std::map<std::string, mesh::MeshPorts> ports_;  // by service
+  // The routes and the protection that each service had at its last allocation, by service ID.
+  std::map<std::string, std::vector<domains::Route>> routes_;
+  std::map<std::string, domains::Protection> protections_;
+  std::map<std::string, std::vector<Use>> uses_of_;  // by task ID or service ID
+  std::map<Use, std::size_t> uses_;                  // how many tasks and services share each use
 };
 
 }  // namespace swarm::allocator

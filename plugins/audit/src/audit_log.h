@@ -104,13 +104,15 @@ class AuditLog {
   std::mutex mutex_;  // guards the members down to the next empty line
   std::array<Queue, kSeriesCount> queues_;
   TokenBucket rejections_{100, 1000};
-  std::unordered_map<std::string, TokenBucket> reserves_;  // by ShareOf
+  // A rate limit for each caller, by the account that ShareOf (shares.h) returns.
+  std::unordered_map<std::string, TokenBucket> reserves_;
   bool writer_awake_ = false;
   bool stopped_ = false;
   int searches_ = 0;
 
   std::array<Output, kSeriesCount> outputs_;
-  std::unordered_map<std::string, SteadyTime> token_readers_;  // time of each caller's last record
+  // When a call that reads tokens was last recorded, by caller and host address.
+  std::unordered_map<std::string, SteadyTime> token_readers_;
   TokenBucket log_lines_{10, 100};
   std::uint64_t skipped_log_lines_ = 0;
   std::unique_ptr<Timer> pause_;

@@ -39,7 +39,8 @@ class FileSeries {
   std::unique_ptr<File> file_;  // null if the file must be opened
   std::uint64_t number_ = 0;
   std::uint64_t size_ = 0;
-  std::map<std::uint64_t, BytesByCaller> counted_;  // the contents of full files, by number
+  // How many bytes each caller's records take in each full file, by file number.
+  std::map<std::uint64_t, BytesByCaller> counted_;
 };
 
 // Calls `visit` with each complete line of a series, the newest first, until it returns false. It

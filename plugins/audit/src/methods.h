@@ -24,7 +24,7 @@ struct MethodRule;
 
 // When a stream gets a record. A stream that ends without an answer is always recorded at its end.
 enum class RecordAt : unsigned char {
-  kFirstAnswer,  // so a shell is in the log while it is open
+  kFirstAnswer,  // so that, for example, a shell session is in the log while it is still open
   kEnd,
   kFirstAnswerAndEnd,
 };

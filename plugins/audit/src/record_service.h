@@ -26,11 +26,11 @@ class RecordService : public std::enable_shared_from_this<RecordService> {
   struct Search {
     api::ListRecordsRequest request;
     bool needs_copies = false;
-    std::set<std::string> answered;  // the IDs of managers
+    std::set<std::string> answered;  // the IDs of the managers that have answered
     UnaryReply reply;
     std::size_t awaited = 1;
     Status own_error;
-    std::vector<api::AuditRecord> records;  // the newest of each node first
+    std::vector<api::AuditRecord> records;  // each node's records are ordered newest first
     api::ListRecordsResponse response;
     std::vector<std::shared_ptr<Channel>> channels;
   };

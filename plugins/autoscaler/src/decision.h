@@ -47,7 +47,9 @@ class RecommendationHistory {
 
  private:
   std::optional<SteadyTime> since_;  // the time of the first decision
-  std::deque<std::pair<SteadyTime, std::uint64_t>> recommendations_;  // by falling count
+  // The times and replica counts of the recommendations within the cooldown, oldest first. A new
+  // entry replaces those whose count is not higher, so the first entry has the highest count.
+  std::deque<std::pair<SteadyTime, std::uint64_t>> recommendations_;
   SteadyTime raised_until_;
 };
 

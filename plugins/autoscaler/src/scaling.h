@@ -39,8 +39,9 @@ struct Scaling {
 // The values that apply where the labels say nothing.
 struct Defaults {
   Duration cooldown{};
-  Duration window{};     // the period over which usage is measured
-  std::string selector;  // more matchers for cAdvisor's series: `cluster="a"`
+  Duration window{};  // the period over which usage is measured
+  // Additional Prometheus label matchers for cAdvisor's series, such as `cluster="a"`.
+  std::string selector;
 };
 
 // Returns nullopt if the service is not autoscaled, and an error if its labels are invalid.

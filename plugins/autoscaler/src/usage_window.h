@@ -27,7 +27,8 @@ class UsageWindow {
     double memory_bytes = 0;
   };
 
-  std::map<std::string, std::vector<Point>> tasks_;  // the oldest first; never empty
+  // The points of each task, oldest first. No task's list is empty.
+  std::map<std::string, std::vector<Point>> tasks_;
 };
 
 }  // namespace swarm::autoscaler

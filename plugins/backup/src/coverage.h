@@ -37,7 +37,7 @@ struct Item {
   bool has_data = true;  // if false, nothing is lost without a backup
   bool is_extra_dump = false;
   std::string not_covered;                  // why the item is not backed up; empty if it is
-  std::map<std::string, ServicePtr> users;  // by name
+  std::map<std::string, ServicePtr> users;  // by service name
   std::map<std::string, ServicePtr> writers;
   ServicePtr dumper;  // the service whose dump is saved instead of the files
   Retention keep;

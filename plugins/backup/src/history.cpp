@@ -59,7 +59,7 @@ void AddKept(const Series& series, const std::vector<std::int64_t>& later, const
 std::vector<std::int64_t> ContinuationOf(const Backup& last, const Series& successors,
                                          const cron::Zone& zone) {
   if (successors.empty()) return {};
-  constexpr std::size_t kAllUpTo = 1000;  // the largest count of a Retention
+  constexpr std::size_t kAllUpTo = 1000;  // the largest count that a Retention can have
   constexpr std::size_t kMost = 100'000;
   std::set<std::int64_t> instants;
   for (const std::string& text : last.schedules()) {

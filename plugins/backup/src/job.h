@@ -21,7 +21,7 @@ namespace swarm::backup {
 // What the jobs of one leader share.
 struct JobContext {
   ComponentContext& component;
-  std::shared_ptr<Channel> own;  // to this manager
+  std::shared_ptr<Channel> own;  // a channel to this manager
   images::LocalImages* images;   // may be null
   std::string cluster_id;
   std::string cache_folder;

@@ -17,8 +17,9 @@ struct RemoteFiles {
 
 // What to read of a backup that has the files of a volume.
 struct Part {
-  std::string path{};         // within the volume; empty for the whole volume
-  bool unwraps_file = false;  // a regular file comes as its content, and not as an archive
+  std::string path{};  // within the volume; empty for the whole volume
+  // If `path` is a regular file, output its content instead of a tar archive.
+  bool unwraps_file = false;
 };
 
 class Repository {

@@ -251,7 +251,7 @@ class ResticProcess {
   base::Fd control_;
   const base::Fd errors_ = base::MemoryFile();
   std::vector<base::Fd> files_;
-  std::string line_;     // the unfinished line of swarm-backup
+  std::string line_;     // the output of swarm-backup since its last newline
   std::string request_;  // empty unless swarm-backup waits for an answer
   std::string buffer_ = std::string(std::size_t{128} * 1024, '\0');
 };

@@ -25,7 +25,7 @@ struct NodeSnapshot {
   std::string id;
   std::shared_ptr<ClientStream> call;
   std::uint32_t pause_ms = 0;
-  History indexes{};  // the INDEX answer for each volume
+  History indexes{};  // for each volume, the node's answer to NodeRequest::INDEX
   std::size_t longest_path = 0;
 };
 

@@ -15,7 +15,8 @@ Status KeyChanged() {
 
 struct FencedWriter::Transaction {
   Payload request;
-  std::string key;  // read to learn the outcome; empty if not needed
+  // The key that is read to find out whether the write took effect. Empty if no read is needed.
+  std::string key;
   std::string value;
   bool uncertain = false;  // an earlier attempt had no answer
   Written done;

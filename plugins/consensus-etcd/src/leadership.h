@@ -78,8 +78,8 @@ class Leadership {
   Stored<records::Group> group_;
   std::optional<records::Group> growing_;  // the group being written, if it adds a member
   std::unique_ptr<wal::Sealer> sealer_;
-  std::deque<Change> changes_;  // the first may be under way
-  consensus::Batch batch_;      // under way
+  std::deque<Change> changes_;  // queued changes of the group; the first may be in progress
+  consensus::Batch batch_;      // the batch that is in progress
   SteadyTime batch_begun_;
   std::uint64_t batches_ended_ = 0;
   std::vector<Function<void(Status)>> confirmed_;  // confirmations that await the batch's end

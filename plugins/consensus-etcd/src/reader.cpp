@@ -16,7 +16,7 @@ struct Reader::Scan {
   Function<Status(records::Batch)> take;
   Function<void(Status)> done;
   std::shared_ptr<const api::RangeResponse> page;
-  int next = 0;  // in the page
+  int next = 0;  // the index of the next entry in `page`
 
   Status Missing() const {
     return {Code::kNotFound, "entry " + std::to_string(reached + 1) + " of the log is missing"};

@@ -21,7 +21,7 @@ struct Stored {
 };
 
 struct State {
-  std::int64_t revision = 0;  // of etcd, at the read
+  std::int64_t revision = 0;  // etcd's revision when this state was read
   Stored<records::Position> position;
   Stored<records::SealedGroup> group;
   Stored<records::Snapshot> snapshot;

@@ -26,7 +26,9 @@ class Survey {
   struct Choice {
     std::size_t endpoint = 0;
     std::uint64_t etcd_id = 0;
-    std::string unconfirmed_by{};  // the endpoints without an answer, if a minority has decided
+    // If too few endpoints have answered to confirm the choice: the endpoints that have not
+    // answered, separated by commas. Otherwise empty.
+    std::string unconfirmed_by{};
   };
   using OnForeignEndpoint = Function<void(const std::string& why)>;
 

@@ -15,7 +15,7 @@ namespace swarm::controlapi {
 class CheckRunner {
  public:
   struct Results {
-    std::vector<Problem> problems;  // for a hung check, its last results
+    std::vector<Problem> problems;  // a hung check contributes its previous results
     std::vector<std::string> hung;  // the files of the plugins whose checks hang
   };
 

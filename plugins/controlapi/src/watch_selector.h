@@ -27,7 +27,7 @@ class WatchSelector {
  private:
   struct Entry {
     Table table = Table::kResource;
-    std::string kind;  // of resources
+    std::string kind;  // the kind of resource; empty unless `table` is kResource
     std::uint32_t actions = 0;
     std::vector<pb::SelectBy> filters;
   };

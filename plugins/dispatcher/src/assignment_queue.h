@@ -53,7 +53,8 @@ class AssignmentQueue {
 
   const Parts parts_;
   base::FairQueue<Entry> queue_;
-  SteadyTime next_message_;  // in the past while the rate is not used up
+  // The earliest time at which the rate limit allows the next message. It may be in the past.
+  SteadyTime next_message_;
   std::unordered_map<std::string, Unanswered> unanswered_;  // by node
   std::deque<std::pair<SteadyTime, std::string>> unanswered_order_;
   std::size_t unanswered_tasks_ = 0;

@@ -41,7 +41,7 @@ class Shape {
 enum class Presence : unsigned char {
   kIfSet,   // left out when empty
   kAlways,  // written even when empty
-  kHidden,  // read, and never shown
+  kHidden,  // accepted in requests, but never written
 };
 
 enum class Form : unsigned char {

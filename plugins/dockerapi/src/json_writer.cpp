@@ -29,7 +29,7 @@ using google::protobuf::FieldDescriptor;
 
 struct CompiledField {
   const Field* mapping = nullptr;
-  std::string key;  // with quotes and a colon
+  std::string key;  // the JSON key, with its quotes and colon
   int number = 0;   // 0 if there is no corresponding message field
   FieldDescriptor::Type type = FieldDescriptor::TYPE_MESSAGE;
   Descriptor::WellKnownType well_known = Descriptor::WELLKNOWNTYPE_UNSPECIFIED;
@@ -37,7 +37,7 @@ struct CompiledField {
   bool is_list = false;
   bool counts_if_empty = false;       // the field is set whenever it is on the wire, even if empty
   std::vector<CompiledField> fields;  // a message's fields, or a wrapper's value
-  std::map<int, std::string> words;   // an enum's words, in quotes
+  std::map<int, std::string> words;   // an enum's values as JSON strings, by number
 };
 
 std::vector<CompiledField> CompileShape(const Descriptor& type, const Shape& shape);

@@ -34,8 +34,8 @@ struct SupervisionState {
   WorkerPhase worker = WorkerPhase::kNone;
   std::optional<EngineInfo> info;  // from the engine's last successful inspection
   bool probe_open = false;
-  int pings = 0;     // since the last inspection
-  int failures = 0;  // in a row
+  int pings = 0;     // the number of pings since the last inspection
+  int failures = 0;  // the number of consecutive failures
   std::optional<SteadyTime> failing_since;
   std::optional<std::string> reason;  // why the engine is not ready; unset until the first result
   std::optional<StopReason> stop;
@@ -45,13 +45,13 @@ struct SupervisionEvent {
   enum Kind : unsigned char {
     kProbeDue,
     kProbeOpened,
-    kProbed,    // has `info` after an inspection
-    kAdmitted,  // has `node_id` if the cluster has chosen one
+    kProbed,    // `info` is set if the probe was an inspection
+    kAdmitted,  // `node_id` is set if the cluster has chosen an ID
     kWorkerStarted,
-    kWorkerReady,   // has `node_id`
+    kWorkerReady,   // `node_id` is set
     kWorkerFailed,  // the worker has exited by itself; NotFound means that its node was removed
     kWorkerGone,
-    kStop,  // has `stop`
+    kStop,  // `stop` is set
   };
   Kind kind;
   Status status = {};
@@ -61,7 +61,7 @@ struct SupervisionEvent {
 };
 
 enum class SupervisionAction : unsigned char {
-  kWait,         // for `delay`; ends with kProbeDue
+  kWait,         // waits for SupervisionStep::delay; ends with kProbeDue
   kOpenProbe,    // ends with kProbeOpened
   kPing,         // ends with kProbed
   kInspect,      // ends with kProbed

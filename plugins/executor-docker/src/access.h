@@ -27,7 +27,7 @@ struct RunningContainer {
   std::string id;
   int pid = 0;
   std::string proc;   // the engine's /proc as this node sees it; empty if it is not visible
-  std::string token;  // random
+  std::string token;  // a random value that marks an exec's processes, as SWARM_EXEC
 };
 
 using ChannelPtr = std::unique_ptr<task_io::Channel>;

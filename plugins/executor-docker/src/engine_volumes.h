@@ -63,10 +63,12 @@ class EngineVolumes final : public volumes::DiskVolumes {
   Link& link_;
   const bool local_;
   std::string node_id_;
-  std::set<std::string> mounted_anonymous_volumes_;  // names of anonymous volumes
+  std::set<std::string> mounted_anonymous_volumes_;  // by name
   std::map<std::string, std::string> paths_;         // the paths in the last list, by volume name
   bool old_imports_removed_ = false;
-  std::set<std::string> ignored_options_;  // names of volumes
+  // The names of the volumes that a service mounts with other options than the volume has. The
+  // engine ignores such options, so the volume is listed with a warning.
+  std::set<std::string> ignored_options_;
 };
 
 }  // namespace swarm::executor_docker

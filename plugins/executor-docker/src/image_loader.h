@@ -50,7 +50,7 @@ class ImageLoader {
   images::Archives& archives_;
   Link& link_;
   const std::shared_ptr<Loop> disk_;
-  std::set<std::string> loading_;  // tags
+  std::set<std::string> loading_;  // the tags of the images that are being loaded
   Gate load_ended_;
   std::map<std::string, Ids> loaded_;  // by tag
 };

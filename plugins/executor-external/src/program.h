@@ -21,11 +21,11 @@ namespace swarm::executor_external {
 namespace wire = ::swarmd::executor::v1;
 
 struct ProgramOptions {
-  std::string name;  // the executor's
+  std::string name;  // the executor's name
   std::vector<std::string> command;
   std::vector<std::string> environment;  // "NAME=value"
   std::string folder;                    // absolute
-  Duration timeout{};                    // for its start, and for each short call
+  Duration timeout{};                    // for the program's start, and for each short call
   Duration start_timeout{};              // for Prepare and Start
 
   std::string socket() const { return folder + "/run/socket"; }

@@ -34,8 +34,9 @@ struct TaskPaths {
 struct PlannedVolume {
   int mount = 0;  // its index in Task.mounts
   std::string path;
-  volumes::NodeVolume volume;  // has no name if it is removed with the task, or borrowed
-  bool borrowed = false;       // from another executor
+  // The volume's name is empty if the volume is borrowed, or is removed with the task.
+  volumes::NodeVolume volume;
+  bool borrowed = false;  // the volume belongs to another executor
   bool copy_image = true;
 };
 

@@ -25,7 +25,7 @@ class ContainerPaths {
   // Returns the target of the link `name` in the resolved `folder`, or "" if it is not a link.
   std::string ReadLink(const std::string& folder, const std::string& name) const;
 
-  std::map<std::string, std::string> sources_ = {{"", "rootfs"}};  // by target
+  std::map<std::string, std::string> sources_ = {{"", "rootfs"}};  // by mount target
 };
 
 }  // namespace swarm::executor_oci

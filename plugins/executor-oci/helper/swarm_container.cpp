@@ -253,7 +253,7 @@ class ContainerWorkload final : public supervisor::Workload {
   const supervisor::Plan& plan_;
   const supervisor::PlanContainer& container_;
   const std::string& folder_;
-  bool created_ = false;  // the runtime may have state
+  bool created_ = false;  // the OCI runtime may have state for this container
   RuntimeConfig config_;
   ImageUser user_;
   base::Fd mount_namespace_;  // the container's mount namespace

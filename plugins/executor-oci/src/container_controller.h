@@ -41,8 +41,8 @@ class ContainerController final : public supervisor::ProcessController {
   std::shared_ptr<void> acquiring_;
   std::shared_ptr<void> adoption_;  // tells the leader which image an adopted container runs
   std::optional<images::UnpackedImage> image_;  // until the container has been started
-  bool setup_is_current_ =
-      false;  // whether the base class has the setup for this version of the task
+  // Whether the base class has the setup for this version of the task.
+  bool setup_is_current_ = false;
 };
 
 }  // namespace swarm::executor_oci

@@ -15,7 +15,7 @@ namespace swarm::executor_oci {
 
 struct SeccompFilter {
   std::string json;     // empty if the container has no filter
-  std::string program;  // see seccomp_compiler.h; may be empty
+  std::string program;  // `json` as compiled by CompileSeccomp; may be empty
 };
 
 // Constant once the executor has started.
@@ -23,10 +23,10 @@ struct ContainerHost {
   // If it is an error, it says why no container can start here. Running containers are still
   // adopted.
   Status usable;
-  std::string runtime;  // path of the program
+  std::string runtime;  // the path of the OCI runtime, such as crun
   std::string runtime_root;
-  Result<std::string> init = std::string();  // path of the program
-  std::string seccomp_profile;               // the file's text
+  Result<std::string> init = std::string();  // the path of the init program, such as catatonit
+  std::string seccomp_profile;               // the default profile, as JSON
   privileges::Allowance allowance;
   images::Images* images = nullptr;
   // The version of the cluster's defaults, as a manager last reported it.

@@ -18,7 +18,7 @@ namespace {
 using nlohmann::json;
 using Calls = std::vector<std::string>;
 
-constexpr int kLastFamily = 45;  // AF_MCTP
+constexpr int kLastFamily = 45;  // AF_MCTP, the highest address family that the rules cover
 constexpr int kNamespaceFlags = CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWUSER |
                                 CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWCGROUP;
 

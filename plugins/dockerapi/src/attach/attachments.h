@@ -107,7 +107,8 @@ class Attachments {
   const Parts parts_;
   const std::string gates_folder_;  // the folder that has a folder for each container's pipe
   const std::unique_ptr<Random> random_;
-  const std::shared_ptr<int> alive_ = std::make_shared<int>();  // for callbacks of other threads
+  // Callbacks from other threads hold a weak pointer to this, and do not run once it has expired.
+  const std::shared_ptr<int> alive_ = std::make_shared<int>();
   bool in_use_ = false;
   bool sweep_scheduled_ = false;
   bool sync_all_ = false;  // whether the next sweep syncs all containers

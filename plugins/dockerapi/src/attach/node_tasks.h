@@ -18,7 +18,7 @@ namespace swarm::dockerapi {
 // the address of a standalone container.
 struct TaskAddress {
   std::string task_id;
-  pb::NetworkAttachment attachment;  // has an address
+  pb::NetworkAttachment attachment;  // always has at least one address
 
   const pb::Network& network() const { return attachment.network(); }
   const std::string& network_name() const { return network().spec().annotations().name(); }

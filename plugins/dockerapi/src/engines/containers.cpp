@@ -87,8 +87,8 @@ Result<Response> MergeContainerLists(const Engines& engines, const Request& requ
                                      const EngineReplies& replies,
                                      const std::vector<AgeFilter>& ages) {
   std::vector<Json> containers;
-  std::map<std::string, const Engine*> owners;  // by ID
-  std::map<std::string, int> counts;            // by name
+  std::map<std::string, const Engine*> owners;  // by container ID
+  std::map<std::string, int> counts;            // how many containers have each name
   std::vector<std::string> failures;
   for (const EngineReply& one : replies) {
     if (one.reply.http_status / 100 == 4) return FirstRefusal({one});

@@ -65,10 +65,12 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
  private:
   struct Subscription {
     EnginePtr engine;
-    engine::CallHandle call;      // null while there is no stream from the engine
-    std::int64_t seen_until = 0;  // in nanoseconds since 1970; 0 at first
-    bool complete = false;        // the engine is not asked again
-    bool interrupted = false;     // `events-lost` was sent, and no event has come since
+    engine::CallHandle call;  // null while there is no stream from the engine
+    // The time up to which events have been seen, in nanoseconds since 1970. A new stream resumes
+    // after this time. It is 0 before the first stream.
+    std::int64_t seen_until = 0;
+    bool complete = false;     // the engine is not asked again
+    bool interrupted = false;  // `events-lost` was sent, and no event has come since
   };
 
   std::int64_t NowInNanos() const { return engines_.clock().Now().time_since_epoch().count(); }

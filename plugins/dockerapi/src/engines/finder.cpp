@@ -32,7 +32,8 @@ constexpr std::array<EngineObjectKind, 5> kEngineObjectKinds = {{
 Result<std::vector<Located>> BestMatches(EngineObject kind, const QualifiedName& wanted,
                                          const EngineReplies& replies) {
   const EngineObjectKind& fields = kEngineObjectKinds.at(static_cast<std::size_t>(kind));
-  std::array<std::vector<Located>, 3> matches;  // by ID, by name, by ID prefix
+  // The objects that match by full ID, by name and by ID prefix, in this order of preference.
+  std::array<std::vector<Located>, 3> matches;
   Status refusal;
   for (const auto& [engine, reply] : replies) {
     if (!reply.ok()) {

@@ -25,7 +25,7 @@ void AppendMissing(const Json* more, Json* list) {
 AsyncResponse ListPoolImages(Api& api, const Call& call) {
   const EngineReplies replies = co_await FanOut(api.engines, call.request);
   std::vector<Json> out;
-  std::map<std::string, std::size_t> indexes;  // by ID
+  std::map<std::string, std::size_t> indexes;  // positions in `out`, by image ID
   std::vector<std::string> failures;
   for (const EngineReply& reply : replies) {
     auto images = ListIn(reply);
