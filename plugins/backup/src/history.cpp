@@ -77,9 +77,10 @@ std::vector<std::int64_t> ContinuationOf(const Backup& last, const Series& succe
   return {instants.begin(), instants.end()};
 }
 
-// Applies each retention and schedule separately, so that backups of one policy do not make those
-// of another policy expire. Backups that a deployer requested are separate too. If the newest
-// retention is longer, it also applies to the older backups.
+// Adds the sets to keep of one volume's backups to `kept`. A policy is a retention with its
+// schedules. Each policy's backups expire as if that policy had continued (ContinuationOf), so a
+// later policy cannot make them expire sooner. Backups that a deployer requested are counted
+// separately. Whatever the newest retention would keep of all backups is kept too.
 void AddKeptOfVolume(const Series& all, const cron::Zone& zone, std::set<SetKey>* kept) {
   std::map<std::tuple<std::string, std::string, bool>, Series> by_policy;
   std::map<std::string, std::string> schedules_by_keep;
@@ -218,8 +219,9 @@ std::vector<std::string> Expired(const History& all, const cron::Zone& zone) {
       series;
   for (const Backup& backup : good) {
     if (backup.kind() == Backup::IMAGE) continue;
-    // The dumps of each node and of each re-created volume also form their own series. The size
-    // does not reveal lost data here, because even an empty database has a dump.
+    // Dumps get a new series on each node, and whenever their volume is re-created. Otherwise dumps
+    // of a new, empty database would make the older dumps expire: such dumps are not empty, so the
+    // test of `file_bytes` does not separate them.
     const bool of_any_node = backup.only_copy() && backup.kind() != Backup::DUMP;
     series[{backup.kind(), backup.name(), backup.stack(), of_any_node ? "" : backup.node_id(),
             backup.file_bytes() == 0,

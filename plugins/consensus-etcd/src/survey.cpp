@@ -90,8 +90,9 @@ void Survey::ReportIfForeign(const Endpoint& endpoint) {
               "and add it again with `etcdctl member remove` and `etcdctl member add`");
 }
 
-// Another log of the same cluster, begun from a backup, counts too, so that the manager can report
-// what to do.
+// Returns whether the endpoint has this manager's log, or another log of the same swarm, which a
+// restore from a backup creates. The survey accepts that log too, so that the manager can tell the
+// operator to join the restored manager (state.cpp).
 bool Survey::HasLog(const Endpoint& endpoint) const {
   const records::SealedGroup& group = endpoint.state.group.value;
   return (!wanted_.log_id.empty() && group.log_id() == wanted_.log_id) ||

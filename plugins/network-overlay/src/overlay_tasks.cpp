@@ -333,9 +333,9 @@ Status Overlay::Save(Task& task) {
 Status Overlay::SetTaskRules(const Task& task, bool starting) {
   if (!task.plan.OnOverlay()) return Status::Ok();
   std::vector<VirtualIp> virtual_ips;
-  // An nft script is slow if services have many tasks. So a starting task gets a script with empty
-  // virtual IPs, and their tasks follow as element changes. Only a running task needs all rules in
-  // one atomic step.
+  // An nft script is slow if services have many tasks. So the script for a starting task lists the
+  // virtual IPs without the tasks behind them. A second step adds those tasks to the nftables maps
+  // (`rest`). Only a running task needs all rules in one atomic step.
   links::ElementChanges rest;
   for (const PlannedNetwork& planned : task.plan.networks) {
     for (const auto& [address, virtual_ip] : networks_.at(planned.network.id).virtual_ips) {
@@ -435,8 +435,9 @@ void Overlay::Announce(const std::string& task_id) {
     return;
   }
   if (found->second.saved.announced()) return;
-  // End the catch-up (see `catching_up_`) only if a manager was reached. Otherwise the new rules
-  // would lack the tasks of all other nodes.
+  // End the catch-up (see `catching_up_`) only if its timer runs. After a restart, the timer starts
+  // when a manager answers or the gossip snapshot is loaded. Before that, the new rules would lack
+  // the tasks of all other nodes.
   if (catch_up_timer_) EndCatchingUp();
   SetReady(found->second, true);
   if (!follows_compose_) return;

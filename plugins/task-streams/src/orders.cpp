@@ -34,7 +34,7 @@ void Orders::Listen(ServerStreamPtr stream) {
   const Listening earlier = std::exchange(listeners_[node_id], Listening{std::move(stream)});
   if (earlier.stream)
     earlier.stream->Finish({Code::kAborted, "the node has opened a newer stream"});
-  Send(node_id, "");  // tells the node that this manager has a broker
+  Send(node_id, "");  // an order without an ID tells the node that its Listen call was accepted
   for (const auto& [id, order] : pending_) {
     if (order.node_id == node_id) Send(node_id, id);
   }

@@ -184,7 +184,8 @@ Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
         (!plugin.section.empty() && HasSettings(plugin) && run.flags.String("role") != "manager"))
       continue;
     std::erase(*lacking, name);
-    // For the same release, the later file wins, as it does on the leader.
+    // If a file that was set up by hand and a build from `plugin install` fit the same release, the
+    // build wins, as it does on the leader. So the builds come last in `files`.
     std::vector<RemoteFile> files;
     if (plugin.own_file) files.push_back(*plugin.own_file);
     for (const auto& [path, digest] : plugin.builds) files.push_back({path, digest});

@@ -40,9 +40,9 @@ std::string PathOfFolder(const swarmd::v1::LocalVolume& folder, const convert::S
   std::string best;
   for (const auto& [key, service] : stack.services) {
     const std::string& name = service.spec.annotations().name();
-    // Match by suffix only if a removed service of this name has claimed the folder; a service that
-    // still exists has given the folder up. A folder without claims matches too, because it is
-    // newer than the backup from which the cluster was restored.
+    // Match by suffix only if this service has claimed the folder and was then removed. If it still
+    // exists, it has given the folder up. A folder without claims may match too: a cluster that was
+    // restored from a backup has no claims for the folders that were created after that backup.
     const bool claimed =
         folder.claims().empty() ||
         (!facts.services.contains(name) &&
