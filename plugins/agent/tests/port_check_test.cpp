@@ -46,7 +46,7 @@ TEST_F(PortCheckTest, AStartingTaskGetsMoreTimeThanOneWhosePortCloses) {
   EXPECT_NE(ErrorAt(132), "");
 }
 
-TEST_F(PortCheckTest, LoopbackIsClosedAlsoAsAMappedAddress) {
+TEST_F(PortCheckTest, AListenerAtIpv4MappedLoopbackCountsAsAClosedPort) {
   Listen("tcp", "0B00007F:9000");
   Listen("tcp6", "0000000000000000FFFF00000100007F:0050");
   EXPECT_EQ(ErrorAt(0), "");

@@ -218,7 +218,8 @@ class StackBuilder {
     if (digest.empty() || digest == tagged || !rollout::DigestIn(image).empty())
       return Status::Ok();
     spec->mutable_task()->mutable_container()->set_image(image + "@" + digest);
-    // With this label, the next deployment follows the tag again.
+    // Put the digest into the label too, as if the Compose file had named it. The next deployment
+    // then sees that the file has no digest, and follows the tag again.
     (*spec->mutable_annotations()->mutable_labels())[rollout::kImageLabel] = image + "@" + digest;
     return Status::Ok();
   }

@@ -262,7 +262,8 @@ class DataPlanner {
       return IsGlobal(*service) || IsJob(*service) ? IsClaimedBy(copy, ServiceName(*service))
                                                    : IsClaimedBy(copy, task);
     });
-    // A mount that only reads has no claims, so warn only if its service is new.
+    // A mount that does not bind its slot to a node, such as a read-only bind mount, has no claims.
+    // So warn about it only if its service is new.
     if (has_own || (!mount.binds_to_node && !service->id().empty())) return;
     const std::set<std::string>& nodes = NodesOf(service);
     const auto with_files =

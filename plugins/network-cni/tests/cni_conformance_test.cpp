@@ -32,25 +32,23 @@ class CniRig final : public NetworkRig {
  private:
   void Write(const std::string& number) {
     const std::string subnet = "198.18." + number + ".";
-    network_cni::FakePrograms::Write(fake_plugins_.folder() + "/" + number + ".conflist",
-                                     R"({"cniVersion": "1.0.0", "name": "net)" + number +
-                                         R"(", "plugins": [
-             {"type": "bridge", "bridge": "cni)" +
-                                         number +
-                                         R"(", "isDefaultGateway": true,
+    network_cni::FakePrograms::Write(
+        scratch_.folder() + "/" + number + ".conflist", R"({"cniVersion": "1.0.0", "name": "net)" +
+                                                            number +
+                                                            R"(", "plugins": [
+             {"type": "bridge", "bridge": "cni)" + number +
+                                                            R"(", "isDefaultGateway": true,
               "ipam": {"type": "host-local", "dataDir": ")" +
-                                         fake_plugins_.folder() + R"(/addresses",
-                       "ranges": [[{"subnet": ")" +
-                                         subnet +
-                                         R"(0/24"}]]}},
+                                                            scratch_.folder() + R"(/addresses",
+                       "ranges": [[{"subnet": ")" + subnet +
+                                                            R"(0/24"}]]}},
              {"type": "firewall", "ingressPolicy": "same-bridge"},
              {"type": "portmap", "capabilities": {"portMappings": true}}]})");
   }
   void Begin() {
     networks_ = std::make_unique<network_cni::CniNetworks>(
         *runtime_, Logger(),
-        network_cni::CablingOptions{
-            fake_plugins_.folder(), {kPrograms}, fake_plugins_.folder() + "/state"});
+        network_cni::CablingOptions{scratch_.folder(), {kPrograms}, scratch_.folder() + "/state"});
     std::promise<Status> started;
     networks_->Start([&started](Status status) { started.set_value(std::move(status)); });
     const Status status = started.get_future().get();
@@ -61,7 +59,8 @@ class CniRig final : public NetworkRig {
     networks_.reset();
   }
 
-  const network_cni::FakePrograms fake_plugins_;
+  // Only provides a temporary folder. The plugins are the real ones in kPrograms.
+  const network_cni::FakePrograms scratch_;
   const std::unique_ptr<Runtime> runtime_ = MakeRuntime();
   std::unique_ptr<network_cni::CniNetworks> networks_;
 };

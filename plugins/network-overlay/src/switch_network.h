@@ -47,7 +47,7 @@ class SwitchNetwork {
   // The kernel entries for one peer.
   struct Entry {
     int tunnel = 0;                            // 0 if this node has no tunnel
-    std::vector<links::Neighbour> neighbours;  // for the peer's address and its IPv6 twin
+    std::vector<links::Neighbour> neighbours;  // for the peer's IPv4 and IPv6 addresses
     links::Forwarding forwarding;
   };
   Result<Entry> Read(const RemotePeer& peer) const;

@@ -24,7 +24,7 @@ std::vector<std::string> TargetsBelow(const std::string& folder,
   return out;
 }
 
-// Returns the secret's key.
+// Adds the file to `stack->secrets`, and returns its key in that map.
 std::string DeclareShippedFile(const Shipment::File& file, const convert::Bind& bind,
                                convert::Stack* stack) {
   std::string path = bind.path + file.path;

@@ -101,7 +101,7 @@ TEST(Asked, FindsFoldersBehindVolumes) {
       << "an NFS export is not a folder of the node";
 }
 
-TEST(Asked, VolumeOptionsThatMayReachTheNodeAreMounts) {
+TEST(Asked, VolumesThatMayExposeTheNodesFilesNeedTheMountPermission) {
   const auto asked = [](const char* type, const char* device, const char* options) {
     pb::Driver driver;
     driver.mutable_options()->insert({{"type", type}, {"device", device}, {"o", options}});
@@ -119,7 +119,7 @@ TEST(Asked, VolumeOptionsThatMayReachTheNodeAreMounts) {
   EXPECT_EQ(asked("tmpfs", "tmpfs", "size=1m"), "");
 }
 
-TEST(Asked, TmpfsOptionsThatMakeItAnotherMountAreMounts) {
+TEST(Asked, TmpfsOptionsThatBindMoveOrRemountNeedTheMountPermission) {
   const auto asked = [](const char* options) {
     pb::ServiceSpec spec = Plain();
     auto* mount = spec.mutable_task()->mutable_container()->add_mounts();
