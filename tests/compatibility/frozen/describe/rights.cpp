@@ -17,11 +17,11 @@ void DescribeRights(const Paths& sets) {
          options.anonymous ? ", anonymous" : "", ", remote ", pb::Answer_Name(options.remote),
          ", local ", pb::Answer_Name(options.local));
     const auto rule = access::RuleFor(path);
-    if (!rule || !rule->least) {
+    if (!rule || !rule->min_role) {
       Fact(path, " grants: none");
       continue;
     }
-    Fact(path, " grants: ", access::RoleName(*rule->least),
+    Fact(path, " grants: ", access::RoleName(*rule->min_role),
          rule->check != nullptr ? ", request checked" : "",
          rule->check_later != nullptr ? ", later messages checked" : "",
          rule->filter != nullptr ? ", answer filtered" : "");
