@@ -18,7 +18,7 @@ const std::string kField =
     R"((?:\.|->)(?:(?:message|err|error|warning|reason|error_message|debug_error_string)\(\)|)"
     R"(warnings\(\w+\)|(?:err|engine_message|status\.message)\b(?!\()))";
 // Matches a variable whose name says that it holds an error's text.
-const std::string kNamed = R"(\b(?:message|error|err|reason|why|warning|said))";
+const std::string kNamed = R"(\b(?:message|\w*errors?(?:_output)?|err|reason|why|warning|said))";
 const std::string kMethod = R"(\.(?:r?find|starts_with|ends_with|contains|compare)\( ?)";
 const std::string kFunction =
     R"(\b(?:(?:Str)?Contains\w*|(?:Starts|Ends)With\w*|Consume(?:Pre|Suf)fix|regex_\w+|)"

@@ -34,13 +34,13 @@ constexpr NftOption kNftOptions[] = {
 };
 
 bool IsUnsupported(const links::NetworkNamespace& space, const std::string& script) {
-  std::string nft_output;
+  std::string nft_error;
   (void)space.Inside([&] {
-    nft_output = links::RunNft(script).output;
+    nft_error = links::RunNft(script).output;
     return Status::Ok();
   });
   return std::ranges::any_of(std::array{ENOENT, EOPNOTSUPP, EPROTONOSUPPORT}, [&](int error) {
-    return nft_output.find(std::strerror(error)) != std::string::npos;
+    return nft_error.find(std::strerror(error)) != std::string::npos;
   });
 }
 

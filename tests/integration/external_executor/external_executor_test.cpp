@@ -22,8 +22,10 @@ class ExternalExecutorTest : public testing::Test {
   void SetUp() override {
     Good(Execute({"cmake", "--install", BuildDirectory(), "--component", "libraries", "--prefix",
                   folder_ / "usr"}));
-    Good(Execute({"cmake", "--install", BuildDirectory() + "/sdk", "--component", "swarmd",
-                  "--prefix", folder_ / "usr"}));
+    for (const char* part : {"/sdk", "/executor-conformance"}) {
+      Good(Execute({"cmake", "--install", BuildDirectory() + part, "--component", "swarmd",
+                    "--prefix", folder_ / "usr"}));
+    }
     std::filesystem::copy(Templates() + "/executor-python", folder_ / "mine");
   }
   virtual std::string Templates() const { return folder_ / "usr/share/swarmd/templates"; }
