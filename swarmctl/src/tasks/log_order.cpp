@@ -13,8 +13,8 @@ std::string SourceOf(const pb::LogMessage& message) {
   return message.context().task_id() + (message.stream() == pb::LOG_STREAM_STDERR ? "!" : "");
 }
 
-bool LogOrder::Add(pb::LogMessage message, TaskOfReplica task) {
-  if (line_limit_per_replica_) tasks_.try_emplace(message.context().task_id(), std::move(task));
+bool LogOrder::Add(pb::LogMessage message, const TaskOfReplica& task) {
+  if (line_limit_per_replica_) tasks_.try_emplace(message.context().task_id(), task);
   Source& source = sources_[SourceOf(message)];
   const Time message_time{message.timestamp().seconds(), message.timestamp().nanos()};
   if (!source.in_line) source.latest = std::max(source.latest, message_time);

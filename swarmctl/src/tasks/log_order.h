@@ -27,7 +27,7 @@ class LogOrder {
   // already taken count too.
   void KeepOnlyLastOfReplica(std::size_t count) { line_limit_per_replica_ = count; }
   // Returns false once the buffer is full.
-  bool Add(pb::LogMessage message, TaskOfReplica task);
+  bool Add(pb::LogMessage message, const TaskOfReplica& task);
   // Removes and returns all buffered messages, oldest first.
   std::vector<pb::LogMessage> Take();
 

@@ -236,7 +236,7 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
       if (run.flags.Given("grep") && !message.data().ends_with('\n'))
         *message.mutable_data() += '\n';
       TaskOfReplica task = trims ? names.ReplicaOf(message.context()) : TaskOfReplica();
-      if (!order.Add(std::move(message), std::move(task))) printer.Print(order.Take());
+      if (!order.Add(std::move(message), task)) printer.Print(order.Take());
     }
     if (live) printer.Print(order.Take());
   }
