@@ -107,6 +107,13 @@ TEST(ConvergenceTest, AnUpdateDecidesItself) {
   EXPECT_EQ(with("state: ROLLBACK_PAUSED", Aim::kRollback).failure(), "the rollback is paused");
 }
 
+TEST(ConvergenceTest, AnAtomicReleaseMonitorsACompletedUpdateForFiveSeconds) {
+  const Observation seen =
+      Seen(std::string(kTwo) + " update_status { state: COMPLETED }", {kFirstRuns, kSecondRuns});
+  EXPECT_EQ(After(std::chrono::seconds(4), seen, {.monitors = true}).stage(), Stage::kReached);
+  EXPECT_EQ(After(std::chrono::seconds(5), seen, {.monitors = true}).stage(), Stage::kSettled);
+}
+
 TEST(ConvergenceTest, ATaskThatKeepsFailingEndsTheHope) {
   Tracker tracker({.most_failures = 3, .fresh = true});
   for (int i = 1; i <= 3; ++i) {

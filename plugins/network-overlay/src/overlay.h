@@ -211,6 +211,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void SetReady(Task& task, bool ready, bool starting = false);
   // Publishes the task's current endpoints, if other nodes should know of the task.
   void PublishEndpoints(Task& task);
+  bool NeedsDrainTime(const Task& task) const;
   void WithdrawNow(const std::string& task_id, Function<void()> done);
   void Delay(Duration delay, Function<void()> fn);
   void LeaveNetwork(Task& task, const std::string& id);

@@ -459,15 +459,28 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
   });
 }
 
+// If no other task can serve, all new connections fail during kDrainTime. It would then only
+// lengthen the outage.
+bool Overlay::NeedsDrainTime(const Task& task) const {
+  const auto& ingress = task.plan.ingress;
+  const bool has_domain =
+      ingress && std::ranges::any_of(ingress->endpoint.ports, &PublishedPort::internal);
+  const auto has_substitute = [this](const PlannedNetwork& planned) {
+    const auto network = networks_.find(planned.network.id);
+    return network != networks_.end() && HasSubstitute(network->second.endpoints, planned.endpoint);
+  };
+  return (exchange_ || has_domain) && ((ingress && has_substitute(*ingress)) ||
+                                       std::ranges::any_of(task.plan.networks, has_substitute));
+}
+
 void Overlay::WithdrawNow(const std::string& task_id, Function<void()> done) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return done();
   SetReady(found->second, false);
-  const auto& ingress = found->second.plan.ingress;
-  const bool has_domain =
-      ingress && std::ranges::any_of(ingress->endpoint.ports, &PublishedPort::internal);
-  if (!exchange_ && !has_domain) return AfterChanges(std::move(done));
-  auto drain = [this, done = std::move(done)]() mutable { Delay(kDrainTime, std::move(done)); };
+  auto drain = [this, drains = NeedsDrainTime(found->second), done = std::move(done)]() mutable {
+    if (!drains) return done();
+    Delay(kDrainTime, std::move(done));
+  };
   if (!exchange_) return AfterChanges(std::move(drain));
   exchange_->Spread(
       NetworksOfTask(found->second), kWithdrawalTimeout,

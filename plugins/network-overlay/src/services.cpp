@@ -115,6 +115,15 @@ std::vector<std::string> Superseded(const Endpoints& endpoints) {
   return ids;
 }
 
+bool HasSubstitute(const Endpoints& endpoints, const Endpoint& own) {
+  return std::ranges::any_of(endpoints, [&own](const auto& entry) {
+    const Endpoint& other = entry.second;
+    return other.ready && other.address != own.address &&
+           (other.service_id == own.service_id ||
+            std::ranges::find_first_of(other.aliases, own.aliases) != other.aliases.end());
+  });
+}
+
 std::vector<PublishedService> PublishedBy(const Endpoints& endpoints,
                                           const GatewayAddresses& gateway_addresses,
                                           const std::vector<PublishedService>& known) {

@@ -31,6 +31,9 @@ std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
 // after its task has exited.
 std::vector<std::string> Superseded(const Endpoints& endpoints);
 
+// Whether another task is ready to serve under a name or a port of the task `own`.
+bool HasSubstitute(const Endpoints& endpoints, const Endpoint& own);
+
 // Maps the ingress addresses of this node's tasks to their addresses at the gateway.
 using GatewayAddresses = std::map<std::string, std::string>;
 

@@ -41,6 +41,24 @@ TEST(ServicesTest, AVirtualIpHasTheTasksThatAreReady) {
   EXPECT_THAT(VirtualIpsOf(endpoints, found)["10.0.1.5"].tasks, ElementsAre("10.0.1.8"));
 }
 
+TEST(ServicesTest, ASubstituteIsReadyAndHasTheSameServiceOrAlias) {
+  Endpoint own = Task("a", "10.0.1.7", "");
+  own.service_id = "blue";
+  own.aliases = {"blue", "web"};
+  Endpoints endpoints = {{"a", own}, {"b", own}};
+  EXPECT_FALSE(HasSubstitute(endpoints, own)) << "a task may have two records";
+  Endpoint& other = endpoints["b"];
+  other.address = "10.0.1.8";
+  other.aliases = {"green"};
+  EXPECT_TRUE(HasSubstitute(endpoints, own));
+  other.service_id = "green";
+  EXPECT_FALSE(HasSubstitute(endpoints, own));
+  other.aliases = {"green", "web"};
+  EXPECT_TRUE(HasSubstitute(endpoints, own));
+  other.ready = false;
+  EXPECT_FALSE(HasSubstitute(endpoints, own));
+}
+
 TEST(ServicesTest, OnlyASingleReplicaUsesItsVirtualIpAsSourceAddress) {
   const auto task = [](const std::string& name, const std::string& address) {
     Endpoint out = Task(name, address, "10.0.1.5");

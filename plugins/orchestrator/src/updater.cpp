@@ -721,6 +721,9 @@ void Updater::Pause(pb::UpdateStatus::UpdateState state, std::string message) {
 }
 
 void Updater::AllDone() {
+  if (defaults::WaitsForSuccessors(defaults::DefaultsOf(cluster_.get())) &&
+      reasons::EndsWhenHealthy(service_->spec().task(), config_))
+    return Later(Duration::zero(), &Updater::MonitoringOver);
   const Duration longer = delay_ + Duration(std::chrono::seconds(1));
   Later(delay_ >= monitor_ ? longer : monitor_, &Updater::MonitoringOver);
 }

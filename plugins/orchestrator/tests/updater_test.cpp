@@ -6,6 +6,7 @@
 #include <string>
 #include <tuple>
 
+#include "defaults/defaults.h"
 #include "orchestrator_world.h"
 #include "reasons/readiness.h"
 
@@ -349,6 +350,35 @@ TEST_F(UpdaterTest, AFailureAfterTheMonitoringPeriodDoesNotCount) {
   }
   world_.sim().RunFor(5s);
   EXPECT_EQ(State(), pb::UpdateStatus::UPDATING);
+}
+
+TEST_F(UpdaterTest, AHealthCheckEndsTheUpdateUnlessTheUserAsksForMonitoring) {
+  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
+  world_.RunTasks();
+  Make(2);
+  const auto ends_at_once = [this](const std::string& image, const pb::UpdateConfig& config,
+                                   const char* check) {
+    world_.UpdateService("web", [&](pb::ServiceSpec& spec) {
+      pb::ContainerSpec& container = *spec.mutable_task()->mutable_container();
+      container.set_image(image);
+      container.clear_healthcheck();
+      container.mutable_healthcheck()->add_test(check);
+      *spec.mutable_update() = config;
+    });
+    EXPECT_TRUE(world_.Until([&] { return WithImage(image) == 2; }));
+    world_.sim().RunFor(500ms);
+    const bool has_ended = State() == pb::UpdateStatus::COMPLETED;
+    EXPECT_TRUE(Reaches(pb::UpdateStatus::COMPLETED));
+    return has_ended;
+  };
+  pb::UpdateConfig config;
+  EXPECT_TRUE(ends_at_once("checked", config, "CMD"));
+  EXPECT_FALSE(ends_at_once("unchecked", config, "NONE"));
+  config.set_failure_action(pb::UpdateConfig::ROLLBACK);
+  EXPECT_FALSE(ends_at_once("rolls-back", config, "CMD"));
+  config.clear_failure_action();
+  config.mutable_monitor()->set_seconds(5);
+  EXPECT_FALSE(ends_at_once("monitored", config, "CMD"));
 }
 
 TEST_F(UpdaterTest, ANewUpdateTakesOver) {

@@ -52,6 +52,9 @@ void Rollout::Watch(int index, const std::string& id) {
       !unchanged && (step.action() != api::ReleasePlan::UPDATE || IsJob(step.spec()));
   Tracker::Options options{.most_failures = plan_.max_failures(), .fresh = fresh};
   if (unchanged) options.unchanged_version = step.stored().spec_version();
+  // The user of an atomic release wants a version that soon crashes to be rolled back.
+  options.monitors = plan_.atomic() && !unchanged && !fresh &&
+                     reasons::EndsWhenHealthy(step.spec().task(), step.spec().update());
   waits_.emplace(id, Wait{index, Tracker(options)});
 }
 

@@ -18,6 +18,8 @@ using Update = pb::UpdateStatus;
 // How long a state must last, so that a task that fails right after its start does not count as
 // running.
 constexpr Duration kSettleTime = std::chrono::seconds(2);
+// The same for Options::monitors. It equals the default of `update_config.monitor`.
+constexpr Duration kMonitorTime = std::chrono::seconds(5);
 // The grace period for a starting task that is unhealthy. A first start often takes a little longer
 // than its health check allows.
 constexpr Duration kTimeToRecover = std::chrono::seconds(15);
@@ -83,9 +85,11 @@ void Tracker::Advance(const Observation& seen, SteadyTime now, WallTime date) {
   auto running = tasks_are_steady ? RunningTasks(seen) : std::set<std::string>();
   if (running != running_) settles_at_.reset();
   running_ = std::move(running);
-  const bool lasted = HasLasted(tasks_are_steady, kSettleTime, now, &settles_at_);
+  const bool lasted = HasLasted(tasks_are_steady, options_.monitors ? kMonitorTime : kSettleTime,
+                                now, &settles_at_);
+  const bool settled = lasted || (!options_.monitors && NeedsNoSettling(seen.service));
   stage_ = lasted ? Stage::kMonitored : Stage::kUnderWay;
-  if (reached) stage_ = lasted || NeedsNoSettling(seen.service) ? Stage::kSettled : Stage::kReached;
+  if (reached) stage_ = settled ? Stage::kSettled : Stage::kReached;
 }
 
 // The tracker keeps its own count, because the store keeps too few tasks per slot to reach

@@ -34,6 +34,8 @@ class Tracker {
     // The version of the service's specification, set only if the command did not change the
     // service. The outcome of an earlier update then does not count as a failure of the command.
     std::optional<std::uint64_t> unchanged_version = std::nullopt;
+    // Whether to monitor the tasks of an update that the manager ends as soon as they are healthy.
+    bool monitors = false;
   };
 
   explicit Tracker(Options options) : options_(options), counts_failures_(options.fresh) {}
