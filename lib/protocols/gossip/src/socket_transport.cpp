@@ -133,6 +133,8 @@ Status Sockets::Open(const Endpoint& listen) {
   if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
   if (!error) packets_.open(packets.protocol(), error);
   if (!error) packets_.bind(packets, error);
+  // Packets for a dead neighbour fill the send buffer while the kernel waits for its ARP reply.
+  if (!error) packets_.non_blocking(true, error);
   if (error) {
     const char* hint = error == asio::error::address_in_use
                            ? "; perhaps a Docker Engine in a swarm runs on this machine"
