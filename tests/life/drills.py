@@ -260,6 +260,16 @@ def lasting_fault(life: Life, node: Node, what: str) -> None:
                 life.visitors.order(each)
 
 
+@drill(weight=0)
+def no_serving_node(life: Life) -> None:
+    """The operator restricts the domains to a label that no node has, and `status` reports an outage."""
+    life.allow(failing=life.cluster.nodes)
+    life.cluster.must("gateway nodes --constraint node.labels.edge==true")
+    retry(lambda: check(any(each["severity"] == "outage" and "serves no domain" in each["text"]
+                            for each in life.monitor.ask()[0]), "status reports no outage"))
+    life.cluster.must("gateway nodes --all")
+
+
 @drill(weight=3)
 def await_calm(life: Life) -> None:
     """A minute after all faults have healed, `status` reports only what the operator has caused."""

@@ -29,12 +29,35 @@ void DateAlerts(const View& view, WallTime now, api::CertificateAlerts* alerts) 
   });
 }
 
+std::string NoProxyText(const api::GatewaySettings& settings) {
+  return settings.constraints().empty()
+             ? "no node runs a proxy: nodes need swarmd with the plugin gateway"
+             : "no connected node with the plugin gateway meets the constraints: label or start "
+               "a node, or change the constraints with `swarmctl gateway nodes`";
+}
+
 void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
   // The notification waits this long, because proxies need a moment to start for the first domain,
   // or to find a new leader.
   constexpr Duration kProxyDelay = std::chrono::minutes(1);
   const auto found = kAlertsRecord.Get(view, "").value_or(api::CertificateAlerts());
   for (const auto& failing : found.failing()) {
+    if (failing.host().empty()) {
+      const auto stored = kSettingsRecord.Get(view, "").value_or(api::StoredGatewaySettings());
+      out->push_back({.key = ProblemKey("gateway", "nodes", "unserved"),
+                      .subject = "The gateway",
+                      .name = "",
+                      .summary = "serves no domain",
+                      .detail = NoProxyText(stored.settings()),
+                      .recovery = "serves its domains again",
+                      // A user may set the constraints first, and label a node right afterwards.
+                      .notify_after = std::chrono::seconds(15),
+                      .urgent = true,
+                      .severity = Severity::kOutage,
+                      .since = WallTime(std::chrono::milliseconds(failing.since())),
+                      .command = "swarmctl gateway nodes"});
+      continue;
+    }
     out->push_back({.key = ProblemKey("domain", failing.host(), "errors"),
                     .subject = "Domain",
                     .name = failing.host(),

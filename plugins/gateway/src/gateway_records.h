@@ -49,6 +49,9 @@ Status PutOrRemove(Transaction& tx, const kit::Records<T>& records, const std::s
   return records.Get(tx, key) ? records.Remove(tx, key) : Status::Ok();
 }
 
+// Explains why no node serves the domains, and what to do.
+std::string NoProxyText(const api::GatewaySettings& settings);
+
 void FindCertificateProblems(const View& view, WallTime now, std::vector<Problem>* out);
 // Sets `since` in each alert: to the stored time if the alert is stored already, or else to `now`.
 void DateAlerts(const View& view, WallTime now, api::CertificateAlerts* alerts);

@@ -1,5 +1,6 @@
 #include "site_feed.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -84,16 +85,36 @@ void SiteFeed::OnCommit(const Commit& commit) {
     if (event.table != Table::kNode) continue;
     const auto found = followers_.find(static_cast<const pb::Node&>(*event.object).id());
     if (found != followers_.end()) ApplyConstraints(*found->second, *context_.Read());
+    on_report_();
   }
+}
+
+bool SiteFeed::IsProxy(const Follower& follower, const Reader& store) {
+  // Check the node's state too, because the stream of a dead machine stays open for a while.
+  const auto node = store.Get<pb::Node>(follower.node_id);
+  return follower.allowed && node && node->status().state() != pb::NodeStatus::DOWN;
+}
+
+bool SiteFeed::HasProxies() const {
+  const ViewPtr view = context_.Read();
+  return std::ranges::any_of(followers_,
+                             [&view](const auto& one) { return IsProxy(*one.second, *view); });
+}
+
+bool SiteFeed::AllowsAnyNode() const {
+  bool found = false;
+  (void)context_.Read()->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& node) {
+    found = constraint::Match(constraints_, static_cast<const pb::Node&>(*node));
+    return !found;
+  });
+  return found;
 }
 
 std::vector<ProxyState> SiteFeed::Proxies() const {
   std::vector<ProxyState> out;
   const ViewPtr view = context_.Read();
   for (const auto& [id, follower] : followers_) {
-    // Check the node's state too, because the stream of a dead machine stays open for a while.
-    const auto node = view->Get<pb::Node>(id);
-    if (!follower->allowed || !node || node->status().state() == pb::NodeStatus::DOWN) continue;
+    if (!IsProxy(*follower, *view)) continue;
     const bool current =
         !follower->due && follower->changed.empty() && follower->handled == follower->sent;
     out.push_back({id, current, follower->error});

@@ -45,6 +45,9 @@ class SiteFeed {
   void Open();
 
   std::vector<ProxyState> Proxies() const;
+  bool HasProxies() const;
+  // Returns whether any node meets the constraints, even a node that is down or runs no proxy.
+  bool AllowsAnyNode() const;
   // Returns the hosts that any proxy reports as failing.
   std::set<std::string> FailingHosts() const;
 
@@ -56,6 +59,7 @@ class SiteFeed {
  private:
   struct Follower;
 
+  static bool IsProxy(const Follower& follower, const Reader& store);
   void Accept(const ServerStreamPtr& stream);
   void Read(const std::shared_ptr<Follower>& follower);
   void KeepAlive(Follower& follower);

@@ -20,6 +20,8 @@ constexpr int kMostAlerts = 200;
 
 constexpr std::size_t kOrdersAtOnce = 8;
 constexpr Millis kWaitForProxies = 10 * kSecond;
+// Proxies need a moment to find a new leader, or to reconnect after a restart of swarmd.
+constexpr Millis kWaitForReconnection = kMinute;
 constexpr Millis kProbeEvery = 30 * kSecond;
 constexpr Millis kExpiryWarningPeriod = 14 * kDay;
 // No timer runs longer than this, because the wall clock may jump.
@@ -56,6 +58,9 @@ SiteKeeper::SiteKeeper(ComponentContext& context, Router& router, std::unique_pt
 void SiteKeeper::Begin(const ViewPtr& view) {
   state_ = kStateRecord.Get(*view, "").value_or(api::StoredGatewayState());
   unsaved_alerts_ = kAlertsRecord.Has(*view, "");
+  // A change of leader does not end an outage.
+  const auto alerts = kAlertsRecord.Get(*view, "").value_or(api::CertificateAlerts());
+  if (alerts.failing_size() > 0 && alerts.failing(0).host().empty()) without_proxies_since_ = 0;
   for (auto& [name, id, stored] : kHostRecords.List(*view)) {
     hosts_[name].stored = std::move(stored);
     reviews_.Set(name, 0);
@@ -146,16 +151,29 @@ void SiteKeeper::Step() {
   }
   if (!std::exchange(feed_is_open_, true)) feed_.Open();
   const Millis order_at = BeginOrders(now);
-  const Millis next = std::min({order_at, BeginProbes(now), reviews_.first_time()});
-  std::set<std::string> failing = feed_.FailingHosts();
-  std::erase_if(failing,
-                [this](const std::string& host) { return !table_.hosts().contains(host); });
-  if (failing != std::exchange(failing_hosts_, failing)) unsaved_alerts_ = true;
+  const Millis next =
+      std::min({order_at, BeginProbes(now), FindFailingHosts(now), reviews_.first_time()});
   SetAlert("", "", order_obstacle_);
   Save();
   if (next == kNever || stepping_soon_) return;
   timer_ = context_.loop().After(std::chrono::milliseconds(std::min(next - now, kLongestSleep)),
                                  [this] { Step(); });
+}
+
+Millis SiteKeeper::FindFailingHosts(Millis now) {
+  std::set<std::string> failing = feed_.FailingHosts();
+  std::erase_if(failing,
+                [this](const std::string& host) { return !table_.hosts().contains(host); });
+  Millis report_at = kNever;
+  if (table_.hosts().empty() || feed_.HasProxies()) {
+    without_proxies_since_ = kNever;
+  } else {
+    without_proxies_since_ = feed_.AllowsAnyNode() ? std::min(without_proxies_since_, now) : 0;
+    report_at = without_proxies_since_ + kWaitForReconnection;
+  }
+  if (report_at <= now) failing = {""};
+  if (failing != std::exchange(failing_hosts_, failing)) unsaved_alerts_ = true;
+  return report_at <= now ? kNever : report_at;
 }
 
 void SiteKeeper::Review(const std::string& name, Millis now) {
@@ -419,6 +437,7 @@ void SiteKeeper::Write(kit::Reconciler::Done done) {
   if (unsaved_alerts_ && feed_is_open_) {
     unsaved_alerts_ = false;
     alerts.emplace();
+    if (failing_hosts_.contains("")) alerts->add_failing();
     for (const std::string& host : failing_hosts_) {
       if (alerts->failing_size() == kMostAlerts || !table_.hosts().contains(host)) continue;
       api::CertificateAlerts::Failing& failing = *alerts->add_failing();

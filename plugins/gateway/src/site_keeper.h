@@ -79,6 +79,8 @@ class SiteKeeper final : public ComponentLogic {
   Status RenewLocal(Host* host, Millis now);
   void SetAlert(const std::string& host, const std::string& secret, const std::string& text);
 
+  // Updates `failing_hosts_`. Returns the time at which to call this function again.
+  Millis FindFailingHosts(Millis now);
   // Returns the time at which to call this function again.
   Millis BeginOrders(Millis now);
   bool ProxiesReady(Millis now);
@@ -111,7 +113,8 @@ class SiteKeeper final : public ComponentLogic {
   std::map<std::string, Order> orders_;  // by host
   DueQueue planned_probes_;
   std::map<std::string, std::unique_ptr<Subscription>> probes_;  // by host
-  std::set<std::string> failing_hosts_;
+  std::set<std::string> failing_hosts_;  // contains "" if no node serves any host
+  Millis without_proxies_since_ = kNever;
   std::string order_obstacle_;  // why the orders that are due do not begin
   Millis waits_for_proxies_since_ = kNever;
 

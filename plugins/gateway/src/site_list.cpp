@@ -179,13 +179,7 @@ void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResp
   if (!save_error_.empty())
     AddWarning(out, Warning::OTHER, "the leader cannot store certificates: " + save_error_);
   std::vector<ProxyState> proxies = feed_.Proxies();
-  if (proxies.empty()) {
-    AddWarning(out, Warning::OTHER,
-               settings_.settings().constraints().empty()
-                   ? "no node runs a proxy: nodes need swarmd with the plugin gateway"
-                   : "no node with the plugin gateway meets the constraints: change them with "
-                     "`swarmctl gateway nodes`");
-  }
+  if (proxies.empty()) AddWarning(out, Warning::OTHER, NoProxyText(settings_.settings()));
   const ViewPtr view = context_.Read();
   // A proxy that refused one certificate still serves the other domains, so only its node's
   // condition shows the error.

@@ -205,6 +205,16 @@ class SiteKeeperTest : public testing::Test {
     return out;
   }
 
+  std::vector<std::string> Outages() {
+    std::vector<Problem> problems;
+    FindCertificateProblems(*world_.view(), Now(), &problems);
+    std::vector<std::string> out;
+    for (const Problem& one : problems) {
+      if (one.severity == Severity::kOutage) out.push_back(one.summary + ": " + one.detail);
+    }
+    return out;
+  }
+
   fakes::MemoryRouter router_;
   FakeAuthority authority_;
   std::vector<std::shared_ptr<FakeProxy>> proxies_;
@@ -334,6 +344,41 @@ TEST_F(SiteKeeperTest, OnlyNodesThatMeetTheConstraintsGetKeys) {
   EXPECT_THAT(proxy_->sites, IsEmpty());
   ASSERT_TRUE(Constrain({}).ok());
   EXPECT_EQ(proxy_->sites.size(), 1u);
+}
+
+TEST_F(SiteKeeperTest, ConstraintsThatNoNodeMeetsAreAnOutage) {
+  ASSERT_TRUE(Constrain({"node.id==n3"}).ok());
+  EXPECT_THAT(Outages(), IsEmpty()) << "the cluster has no domain";
+  Serve("web", "shop.test:80");
+  EXPECT_THAT(Outages(), ElementsAre(HasSubstr("serves no domain: no connected node")));
+  world_.AddNode("n3");
+  Follow("n3");
+  EXPECT_THAT(Outages(), IsEmpty());
+  world_.RemoveNode("n3");
+  AdvanceTime(1ms);
+  EXPECT_THAT(Outages(), ElementsAre(HasSubstr("meets the constraints")));
+  world_.RemoveService("web");
+  AdvanceTime(1ms);
+  EXPECT_THAT(Outages(), IsEmpty());
+}
+
+TEST_F(SiteKeeperTest, AProxyHasAMinuteToReconnectBeforeItsAbsenceIsAnOutage) {
+  Serve("web", "shop.test:80");
+  Follow("n2");
+  ASSERT_TRUE(Constrain({"node.id==n2"}).ok());
+  StartNewLeader();
+  AdvanceTime(59s);
+  EXPECT_THAT(Outages(), IsEmpty());
+  AdvanceTime(2s);
+  EXPECT_THAT(Outages(), ElementsAre(HasSubstr("serves no domain")));
+  StartNewLeader();
+  EXPECT_THAT(Outages(), ElementsAre(HasSubstr("serves no domain")));
+  Follow("n2");
+  EXPECT_THAT(Outages(), IsEmpty());
+  world_.EditNode("n2",
+                  [](pb::Node& node) { node.mutable_status()->set_state(pb::NodeStatus::DOWN); });
+  AdvanceTime(61s);
+  EXPECT_THAT(Outages(), ElementsAre(HasSubstr("serves no domain")));
 }
 
 TEST_F(SiteKeeperTest, OneOrderServesAcrossLeaderChangesAndARestoredLabel) {

@@ -110,6 +110,11 @@ class DomainsTest(ProblemRig):
         self.deploy("shop", site("shop"), "--wait")
         self.cure("node/gateway-failed", "443", "443", fix=holder.kill)
 
+    def exclude_all_nodes(self):
+        self.ctl("gateway", "nodes", "--constraint", "node.labels.edge==true")
+        self.cure("gateway/unserved", "serves no domain", "node.labels.edge==true",
+                  fix=lambda: self.ctl("node", "update", "--label-add", "edge=true", "n1"))
+
     def let_a_certificate_end(self):
         Path("ca.cnf").write_text("[ca]\ndatabase=db\nserial=serial\npolicy=any\ncopy_extensions=copy\n"
                                   "[any]\ncommonName=supplied\n")
@@ -138,7 +143,8 @@ class DomainsTest(ProblemRig):
 
     def test(self):
         self.make_cluster(1)
-        for step in self.fail_orders, self.take_a_port, self.let_a_certificate_end, self.answer_with_errors:
+        for step in (self.fail_orders, self.take_a_port, self.exclude_all_nodes, self.let_a_certificate_end,
+                     self.answer_with_errors):
             step()
         self.await_no_problems()
 
