@@ -22,8 +22,8 @@ swarm_add_plugin(gateway
 add_dependencies(swarm_gateway swarm-gateway)
 swarm_add_test(gateway_certificates_test LABEL unit
   SOURCES tests/bundle_test.cpp tests/order_timing_test.cpp tests/rules_test.cpp tests/site_keeper_test.cpp
-  LINK gateway_lib swarm_fakes swarm_test_support)
-target_link_libraries(gateway_lib PRIVATE swarm_privileges)
+  LINK gateway_lib swarm_fakes swarm_spec swarm_test_support)
+target_link_libraries(gateway_lib PRIVATE swarm_privileges swarm_spec)
 # It brings in the namespace `access`, which hides the function.
 swarm_compile_alone(gateway_lib src/domain_admission.cpp)
 swarm_add_test(domain_admission_test LABEL unit SOURCES tests/domain_admission_test.cpp

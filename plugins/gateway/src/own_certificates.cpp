@@ -1,28 +1,59 @@
 #include "own_certificates.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "domain_table.h"
 #include "domains/certificates.h"
+#include "service/payload_version.h"
 
 namespace swarm::gateway {
+namespace {
+
+// Ignores jobs, because a rollback leaves them alone.
+bool IsMounted(const Reader& store, const std::string& secret_id, const std::string& stack) {
+  const auto users = store.Find<pb::Service>(By::ReferencedSecret(secret_id));
+  return users.ok() && std::ranges::any_of(*users, [&stack](const ServicePtr& service) {
+           const pb::ServiceSpec& spec = service->spec();
+           return !spec.has_replicated_job() && !spec.has_global_job() &&
+                  StackOf(spec.annotations()) == stack;
+         });
+}
+
+}  // namespace
+
+bool IsSuperseded(const OwnCertificate& own, const std::vector<const OwnCertificate*>& candidates,
+                  Millis now) {
+  return std::ranges::any_of(candidates, [&own, now](const OwnCertificate* other) {
+    return other->stack == own.stack && other->name_in_stack == own.name_in_stack &&
+           other->bundle.begins_at <= now && now < other->bundle.ends_at &&
+           std::tie(other->is_mounted, other->deployed_at) >
+               std::tie(own.is_mounted, own.deployed_at);
+  });
+}
 
 bool OwnCertificates::IsCertificateSecret(const pb::Secret& secret) {
   return secret.spec().annotations().labels().count(domains::kCertificateLabel) != 0;
 }
 
-void OwnCertificates::Set(const std::string& id, const pb::Secret* secret) {
+void OwnCertificates::Read(const Reader& store, const std::string& id) {
   if (const auto earlier = all_.extract(id)) {
     for (const std::string& name : earlier.mapped().bundle.names) {
       ids_by_name_[name].erase(id);
       if (ids_by_name_[name].empty()) ids_by_name_.erase(name);
     }
   }
+  const auto secret = store.Get<pb::Secret>(id);
   if (secret == nullptr || !IsCertificateSecret(*secret)) return;
   OwnCertificate& own = all_[id];
   own.secret_name = secret->spec().annotations().name();
   own.stack = StackOf(secret->spec().annotations());
+  own.name_in_stack = services::NameInStack(*secret);
+  own.is_mounted = IsMounted(store, id, own.stack);
+  const auto& labels = secret->spec().annotations().labels();
+  if (labels.contains(services::kDeployedLabel))
+    own.deployed_at = labels.at(services::kDeployedLabel);
   if (secret->spec().has_driver()) {
     own.fault = "has a driver, but the gateway reads only stored values";
   } else if (auto bundle = ReadBundle(secret->spec().data()); bundle.ok()) {

@@ -17,14 +17,24 @@ struct OwnCertificate {
   std::string stack;  // if empty, the certificate may serve the hosts of all stacks
   Bundle bundle;      // empty if there is a fault
   std::string fault;  // such as "has no private key"
+  // The remaining fields rank the versions of a stack's secret (see service/payload_version.h).
+  std::string name_in_stack;
+  bool is_mounted = false;  // by the current definition of a service of its stack
+  std::string deployed_at;
 };
+
+// Returns whether `candidates` has a preferred version of the same secret that is valid now. A
+// mounted version is preferred, because a rollback changes only the services. Otherwise the version
+// that was deployed last is preferred.
+bool IsSuperseded(const OwnCertificate& own, const std::vector<const OwnCertificate*>& candidates,
+                  Millis now);
 
 class OwnCertificates {
  public:
   static bool IsCertificateSecret(const pb::Secret& secret);
 
-  // Reads the secret again. `secret` is null if it was removed.
-  void Set(const std::string& id, const pb::Secret* secret);
+  // Reads the secret again, or forgets it if it was removed.
+  void Read(const Reader& store, const std::string& id);
   // Returns the certificates that may serve a host of this stack, including those that are not
   // valid now. The latest expiry comes first.
   std::vector<const OwnCertificate*> For(const std::string& host, const std::string& stack) const;

@@ -90,6 +90,15 @@ void SiteKeeper::OnCommit(const Commit& commit) {
       for (const auto& host : removed ? table_.Remove(service->id()) : table_.Put(service)) {
         reviews_.Set(host, 0);
       }
+      // The service may have changed to another version of a certificate's secret.
+      for (const MessagePtr& version : {event.object, event.old_object}) {
+        if (!version) continue;
+        const pb::TaskSpec& task = static_cast<const pb::Service&>(*version).spec().task();
+        for (const pb::SecretReference& use : task.container().secrets()) {
+          if (own_certificates_.all().contains(use.secret_id()))
+            unread_secrets_.insert(use.secret_id());
+        }
+      }
     } else if (event.table == Table::kTask) {
       // Review at once, because the proxies must move to a new port of the routing mesh before the
       // last task at the old port stops serving.
@@ -138,7 +147,7 @@ void SiteKeeper::Step() {
   for (certificates_in_step_ = 0; !unread_secrets_.empty(); ++certificates_in_step_) {
     if (certificates_in_step_ == kCertificatesPerStep) return StepSoon();
     const std::string id = unread_secrets_.extract(unread_secrets_.begin()).value();
-    own_certificates_.Set(id, context_.Read()->Get<pb::Secret>(id).get());
+    own_certificates_.Read(*context_.Read(), id);
     if (!unread_secrets_.empty()) continue;
     for (const auto& [name, host] : hosts_) reviews_.Set(name, 0);
   }
@@ -250,12 +259,18 @@ void SiteKeeper::StopServing(const std::string& name, Millis now) {
 
 const OwnCertificate* SiteKeeper::ChooseOwn(const std::string& name, const std::string& stack,
                                             Millis now, Millis* review_at) {
-  const std::vector<const OwnCertificate*> candidates = own_certificates_.For(name, stack);
-  if (candidates.empty()) return nullptr;
+  const std::vector<const OwnCertificate*> all = own_certificates_.For(name, stack);
+  if (all.empty()) return nullptr;
   const auto reached = [now, review_at](Millis time) {
     if (time > now) *review_at = std::min(*review_at, time);
     return time <= now;
   };
+  std::vector<const OwnCertificate*> candidates;
+  for (const OwnCertificate* own : all) {
+    // A version may supersede other versions as soon as it becomes valid.
+    reached(own->bundle.begins_at);
+    if (!IsSuperseded(*own, all, now)) candidates.push_back(own);
+  }
   const auto chosen = std::ranges::find_if(candidates, [&reached](const OwnCertificate* own) {
     return reached(own->bundle.begins_at) && !reached(own->bundle.ends_at);
   });

@@ -35,11 +35,12 @@ void AddWarning(api::ListDomainsResponse* out, Warning::Kind kind, const std::st
 }
 
 // Returns why the certificate is unused, or "" if nothing is wrong with it.
-std::string FaultOf(const OwnCertificate& own, bool has_hosts, Millis now) {
+std::string FaultOf(const OwnCertificate& own, bool has_hosts, bool is_superseded, Millis now) {
   if (!own.fault.empty()) return own.fault;
   if (own.bundle.ends_at <= now) return "expired at " + DateText(own.bundle.ends_at);
   if (now < own.bundle.begins_at) return "is valid only from " + DateText(own.bundle.begins_at);
   if (has_hosts) return "";
+  if (is_superseded) return "is superseded by another version";
   return own.stack.empty() ? "names no service's domain" : "names no domain of its stack";
 }
 
@@ -156,13 +157,17 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
 }
 
 void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResponse* out) const {
+  const Millis now = ToMillis(context_.Now());
   std::set<const OwnCertificate*> with_hosts;
+  std::set<const OwnCertificate*> superseded;
   for (const auto& [name, claims] : table_.hosts()) {
     const auto found = own_certificates_.For(name, OwnerOf(claims));
-    with_hosts.insert(found.begin(), found.end());
+    for (const OwnCertificate* own : found)
+      (IsSuperseded(*own, found, now) ? superseded : with_hosts).insert(own);
   }
   for (const auto& [id, own] : own_certificates_.all()) {
-    const std::string fault = FaultOf(own, with_hosts.contains(&own), ToMillis(context_.Now()));
+    const std::string fault =
+        FaultOf(own, with_hosts.contains(&own), superseded.contains(&own), now);
     if (fault.empty() && own.bundle.lacks_issuer && caller.Sees(own.stack)) {
       AddWarning(out, Warning::SECRET,
                  "the secret " + own.secret_name +

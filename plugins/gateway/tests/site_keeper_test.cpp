@@ -10,6 +10,7 @@
 #include "fakes/world.h"
 #include "mesh/ports.h"
 #include "pki/pem.h"
+#include "service/payload_version.h"
 
 namespace swarm::gateway {
 namespace {
@@ -136,7 +137,8 @@ class SiteKeeperTest : public testing::Test {
   }
   // Adds a certificate secret, and returns the PEM text that the nodes should receive.
   std::string AddCertificateSecret(const std::string& name, const std::string& host, Duration left,
-                                   const std::string& stack = "") {
+                                   const std::string& stack = "",
+                                   const std::map<std::string, std::string>& labels = {}) {
     const pki::PrivateKey key = *pki::PrivateKey::Generate();
     std::string pem =
         *root_.SignServer(*pki::MakeCsr(key), {host}, Now() + left, Now() - 90h) + key.Pkcs8Pem();
@@ -146,6 +148,7 @@ class SiteKeeperTest : public testing::Test {
       secret->mutable_spec()->set_data(pem);
       pb::Annotations& annotations = *secret->mutable_spec()->mutable_annotations();
       annotations.set_name(name);
+      annotations.mutable_labels()->insert(labels.begin(), labels.end());
       (*annotations.mutable_labels())[domains::kCertificateLabel] = "";
       if (!stack.empty()) (*annotations.mutable_labels())[access::kStackLabel] = stack;
       return tx.Create(std::move(secret));
@@ -295,6 +298,38 @@ TEST_F(SiteKeeperTest, AnOlderServiceThatAddsAPathDisplacesNoCertificate) {
   const std::string own = AddCertificateSecret("of-a", "shop.test", 1000h, "a");
   AddCertificateSecret("of-b", "shop.test", 2000h, "b");
   EXPECT_EQ(Served("shop.test"), own);
+}
+
+TEST_F(SiteKeeperTest, ANewVersionOfASecretReplacesItsCertificateUntilARollback) {
+  const auto add_version = [this](const std::string& number, Duration left) {
+    return AddCertificateSecret(
+        "a_tls-" + number, "shop.test", left, "a",
+        {{services::kVersionOfLabel, "a_tls"}, {services::kDeployedLabel, number}});
+  };
+  const auto mount = [this](const std::string& id) {
+    world_.UpdateService("web", [&id](pb::ServiceSpec& spec) {
+      spec.mutable_task()->mutable_container()->clear_secrets();
+      spec.mutable_task()->mutable_container()->add_secrets()->set_secret_id(id);
+    });
+    AdvanceTime(1ms);
+  };
+  Serve("web", "shop.test:80", "a");
+  const std::string first = AddCertificateSecret("a_tls", "shop.test", 2000h, "a");
+  const std::string second = add_version("2", 1000h);
+  EXPECT_EQ(Served("shop.test"), second);
+  EXPECT_THAT(List().warnings(),
+              testing::Contains(
+                  "the secret a_tls is not used, because it is superseded by another version"));
+  mount("a_tls-2");
+  mount("a_tls");
+  EXPECT_EQ(Served("shop.test"), first);
+  StartNewLeader();
+  EXPECT_EQ(Served("shop.test"), first);
+  mount("a_tls-2");
+  EXPECT_EQ(Served("shop.test"), second);
+  add_version("3", -1h);
+  mount("a_tls-3");
+  EXPECT_EQ(Served("shop.test"), second) << "an expired version supersedes nothing";
 }
 
 TEST_F(SiteKeeperTest, AJobHoldsNoDomain) {
