@@ -1,9 +1,12 @@
 // Whole commands against a control API that is a table of answers.
+#include <gmock/gmock.h>
+
 #include <cstdlib>
 
 #include "access/grant_text.h"
 #include "cli/programs.h"
 #include "fake_manager.h"
+#include "objects.h"
 #include "output/words.h"
 #include "swarm/store_errors.h"
 #include "swarmd/v1/audit.pb.h"
@@ -353,6 +356,35 @@ TEST_F(RunTest, AnOrderIsDueAlthoughASecondBeginsDuringTheCall) {
     return Payload::Of(std::move(response));
   };
   EXPECT_EQ(Run({"gateway", "ls", "--format", "{{.NextOrder}}"}).out, "due\n");
+}
+
+TEST_F(RunTest, RemovingACertificateNamesItsDomainsAndWhatTheyGetInstead) {
+  const std::string secret =
+      "{ id: 's1' spec { annotations { name: 'tls' labels { key: 'swarm.certificate' } } } }";
+  Answer("GetSecret", Make<pb::GetSecretResponse>("secret " + secret));
+  Answer("ListSecrets", Make<pb::ListSecretsResponse>("secrets " + secret));
+  Answer("RemoveSecret", pb::RemoveSecretResponse());
+  // The first answer after the removal is still unchanged.
+  manager_->answers["ListDomains"] = [this](const Payload&) {
+    return Payload::Of(Make<swarmd::v1::ListDomainsResponse>(
+        manager_->calls["ListDomains"] <= 2
+            ? "domains { host: 'a.test' secret_name: 'tls' } domains { host: 'b.test' secret_name: "
+              "'tls' } "
+              "domains { host: 'c.test' secret_name: 'tls' } domains { host: 'd.test' certificate: "
+              "LOCAL }"
+            : "domains { host: 'a.test' certificate: LOCAL } domains { host: 'b.test' certificate: "
+              "LOCAL } "
+              "domains { host: 'c.test' certificate: SECRET secret_name: 'old' } "
+              "domains { host: 'd.test' certificate: LOCAL }"));
+  };
+  const Outcome removed = Run({"secret", "rm", "tls"});
+  EXPECT_EQ(removed.exit_code, 0);
+  EXPECT_EQ(removed.out, "s1\n");
+  EXPECT_THAT(
+      removed.err,
+      testing::HasSubstr("of a.test, b.test. Visitors now get a certificate of the local CA"));
+  EXPECT_THAT(removed.err,
+              testing::HasSubstr("of c.test. Visitors now get the certificate in the secret old"));
 }
 
 TEST_F(RunTest, TheVersionNeedsNoManager) {

@@ -1,5 +1,8 @@
 // swarmctl secret and swarmctl config: create, inspect, ls, remove.
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <type_traits>
 
@@ -13,6 +16,7 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "services/gateway_warnings.h"
+#include "swarmd/v1/gateway.pb.h"
 
 namespace swarm::ctl {
 namespace {
@@ -139,13 +143,65 @@ Status InspectObject(Invocation& run) {
   return ShowOne(run, object, [&] { return SummarizeObject(run, object); });
 }
 
+// Returns an empty list if the leader has no gateway.
+swarmd::v1::ListDomainsResponse DomainsOfGateway(Invocation& run) {
+  const auto found = run.client.CallService<swarmd::v1::ListDomainsResponse>(
+      "/swarmd.v1.Gateway/ListDomains", swarmd::v1::ListDomainsRequest());
+  return found.ok() ? *found : swarmd::v1::ListDomainsResponse();
+}
+
+std::string ReplacementText(const swarmd::v1::Domain& domain) {
+  if (domain.certificate() == swarmd::v1::Domain::SECRET)
+    return "the certificate in the secret " + domain.secret_name();
+  if (domain.certificate() == swarmd::v1::Domain::ACME) return "a certificate from the ACME CA";
+  return std::string("a certificate of the local CA, which browsers refuse") +
+         (domain.ordering() || domain.has_next_order_at()
+              ? ", until the ACME CA has issued a certificate"
+              : ". Create another secret with the label swarm.certificate=true");
+}
+
+// Names the domains that have used the certificate of the removed `secret`, and what replaces it.
+void WarnOfLostCertificate(Invocation& run, const std::string& secret,
+                           const swarmd::v1::ListDomainsResponse& before) {
+  constexpr int kMostAttempts = 20;
+  std::map<std::string, std::string> replacements;  // by host
+  for (const auto& domain : before.domains()) {
+    if (domain.secret_name() == secret)
+      replacements[domain.host()] = "the certificate that `swarmctl gateway ls` shows";
+  }
+  if (replacements.empty()) return;
+  // The leader replaces only a few certificates at a time.
+  auto after = DomainsOfGateway(run);
+  for (int attempt = 1;
+       attempt < kMostAttempts &&
+       std::ranges::count(after.domains(), secret, &swarmd::v1::Domain::secret_name) > 0 &&
+       run.environment.pause(std::chrono::milliseconds(100));
+       ++attempt)
+    after = DomainsOfGateway(run);
+  for (const auto& domain : after.domains()) {
+    if (replacements.contains(domain.host()) && domain.secret_name() != secret)
+      replacements[domain.host()] = ReplacementText(domain);
+  }
+  std::map<std::string, std::vector<std::string>> hosts;  // by replacement
+  for (const auto& [host, text] : replacements) hosts[text].push_back(host);
+  for (const auto& [text, names] : hosts) {
+    run.Warn(absl::StrCat("the secret ", secret, " had the certificate of ", Join(names, ", "),
+                          ". Visitors now get ", text));
+  }
+}
+
 template <class Kind>
 Status RemoveObject(Invocation& run) {
   const std::string missing = std::string("remove command takes a ") + Kind::kWord + " ID or name";
   return run.ForEach(missing, [&run](const std::string& text) -> Status {
     SWARM_ASSIGN_OR_RETURN(const auto object, Kind::Find(run.client, text, Purpose::kChange));
+    const pb::Annotations& annotations = object.spec().annotations();
+    swarmd::v1::ListDomainsResponse before;
+    if (std::is_same_v<Kind, Secrets> && annotations.labels().contains(domains::kCertificateLabel))
+      before = DomainsOfGateway(run);
     SWARM_RETURN_IF_ERROR(Kind::Remove(run.client, object.id()));
     run.out += object.id() + "\n";
+    WarnOfLostCertificate(run, annotations.name(), before);
     return Status::Ok();
   });
 }
