@@ -4,6 +4,7 @@
 #include <string>
 
 #include "fake_manager.h"
+#include "machines/plugin_installation.h"
 #include "objects.h"
 #include "swarmd/v1/plugins.pb.h"
 
@@ -90,6 +91,27 @@ TEST_F(PluginCommandTest, ScriptsGetOnlyThisNodesExternalPlugins) {
   EXPECT_THAT(Run({"plugin", "ls"}).out, testing::ContainsRegex("python.*\n\nManagers: m1"));
   Refuse("ListNodes", {Code::kUnavailable, "this node is a worker"});
   EXPECT_EQ(Run({"plugin", "ls"}).exit_code, 0);
+}
+
+TEST(PluginInstallationTest, ManagersMustEndWithTheSameSettings) {
+  using Settings = std::optional<std::string>;
+  // The nodes are the managers n1 and n2, and the worker n3.
+  const auto check = [](const std::vector<Settings>& all) {
+    SettingsComparison comparison;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      pb::Node node;
+      node.set_id("n" + std::to_string(i + 1));
+      node.mutable_spec()->set_desired_role(i < 2 ? pb::MANAGER : pb::WORKER);
+      MachinePlugin plugin;
+      plugin.settings = all[i];
+      comparison.Add(node, plugin);
+    }
+    return comparison.Check("rules").message();
+  };
+  EXPECT_THAT(check({"a: 1", "a: 2"}), HasSubstr("different settings for rules (n1; n2)"));
+  EXPECT_THAT(check({"a: 1", "a: 1", std::nullopt}), HasSubstr("(n3; n1, n2)"));
+  EXPECT_EQ(check({"a: 1", "a: 1\n", "a: 2"}), "");
+  EXPECT_EQ(check({"{}\n", "", std::nullopt}), "");
 }
 
 }  // namespace

@@ -89,8 +89,7 @@ Status InstallPlugin(Invocation& run) {
   if (run.flags.Given("settings")) {
     SWARM_ASSIGN_OR_RETURN(settings, run.environment.read(run.flags.String("settings")));
   }
-  bool any_node_has_settings = false;
-  bool any_node_gets_defaults = false;
+  SettingsComparison comparison;
   bool plugin_fails = false;
   FormerPlugin former(run, name);
   const auto plan = [&](const pb::Node& node, RemoteMachine& machine) -> Result<NodeStep> {
@@ -98,9 +97,7 @@ Status InstallPlugin(Invocation& run) {
     FileChanges changes;
     SWARM_RETURN_IF_ERROR(PlanInstallation(machine, present, name, builds, settings, &changes));
     const MachinePlugin& plugin = present.plugins[name];
-    any_node_has_settings = any_node_has_settings || HasSettings(plugin);
-    any_node_gets_defaults =
-        any_node_gets_defaults || (!settings && changes.contains(SettingsPathOf(name)));
+    if (!settings) comparison.Add(node, plugin);
     NodeStep step{"has this build of " + name + " already"};
     if (!changes.empty()) {
       const std::string verb = plugin.IsUserPluginInUse() ? "updates " : "installs ";
@@ -119,11 +116,7 @@ Status InstallPlugin(Invocation& run) {
   };
   RollingChange change(run, "change");
   SWARM_RETURN_IF_ERROR(change.Plan(ArgumentsThatAre(run, true), plan));
-  if (any_node_has_settings && any_node_gets_defaults) {
-    return Bad("some nodes have settings for " + name +
-               ", and others would get its defaults, so nothing was changed\nhint: give the "
-               "settings with --settings FILE");
-  }
+  SWARM_RETURN_IF_ERROR(comparison.Check(name));
   Status status = change.Apply();
   if (status.ok() || !plugin_fails) return status;
   return {Code::kFailedPrecondition,
@@ -202,6 +195,23 @@ Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
 }
 
 }  // namespace
+
+void SettingsComparison::Add(const pb::Node& node, const MachinePlugin& plugin) {
+  const bool gets_defaults = plugin.section.empty() && !plugin.settings;
+  if (node.spec().desired_role() != pb::MANAGER && !gets_defaults) return;
+  const std::string text = HasSettings(plugin) ? plugin.settings.value_or(plugin.own_settings) : "";
+  nodes_[Trim(text)].push_back(plugin_list::NameOf(node));
+  accepts_flag_ = accepts_flag_ || plugin.section.empty();
+}
+
+Status SettingsComparison::Check(const std::string& name) const {
+  if (nodes_.size() < 2 || !accepts_flag_) return {};
+  std::vector<std::string> groups;
+  groups.reserve(nodes_.size());
+  for (const auto& [text, nodes] : nodes_) groups.push_back(Join(nodes, ", "));
+  return Bad("the nodes would have different settings for " + name + " (" + Join(groups, "; ") +
+             "), so nothing was changed\nhint: give the settings with --settings FILE");
+}
 
 Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& password) {
   if (!machine.facts().cluster_id.empty()) return {};
