@@ -93,6 +93,19 @@ TEST_F(PluginCommandTest, ScriptsGetOnlyThisNodesExternalPlugins) {
   EXPECT_EQ(Run({"plugin", "ls"}).exit_code, 0);
 }
 
+TEST(PluginInstallationTest, TheLaterBuildWinsEvenIfItIsInstalled) {
+  const PluginBuild by_hand{"rules", "amd64", "/abi", "/abi/rules.so", "", "old", "old digest"};
+  const PluginBuild current{"rules", "amd64", "/abi", "/abi/rules.so", "", "new", "new digest"};
+  MachineFacts machine;
+  machine.architecture = "amd64";
+  MachinePlugins present;
+  present.folder = "/abi";
+  present.plugins["rules"].builds[current.path] = current.digest;
+  FileChanges changes;
+  ASSERT_TRUE(PlanInstallation(machine, present, "rules", {&by_hand, &current}, "", &changes).ok());
+  EXPECT_FALSE(changes.contains(current.path));
+}
+
 TEST(PluginInstallationTest, ManagersMustEndWithTheSameSettings) {
   using Settings = std::optional<std::string>;
   // The nodes are the managers n1 and n2, and the worker n3.

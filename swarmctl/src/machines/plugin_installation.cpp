@@ -42,36 +42,6 @@ Status CheckPluginRuns(const RemoteMachine& machine, const pb::Node& node,
   return fault == labels.end() ? Status::Ok() : machine.Error(Escaped(fault->second));
 }
 
-// Adds the files that the machine lacks to `changes`. `builds` are the .so files of one plugin, for
-// different CPUs and releases. Without `settings`, the plugin keeps its current settings.
-Status PlanInstallation(const RemoteMachine& machine, MachinePlugins& present,
-                        const std::string& name, const std::vector<const PluginBuild*>& builds,
-                        const std::optional<std::string>& settings, FileChanges* changes) {
-  if (present.folder.empty())
-    return Bad("its swarmd is older than 0.5.0\nhint: run `swarmctl cluster upgrade` first");
-  const MachinePlugin& plugin = present.plugins[name];
-  bool fits = false;
-  for (const PluginBuild* build : builds) {
-    if (build->architecture != machine.facts().architecture) continue;
-    fits = fits || build->folder == present.folder;
-    const auto installed = plugin.builds.find(build->path);
-    if (installed == plugin.builds.end() || installed->second != build->digest)
-      (*changes)[build->path] = build->bytes;
-  }
-  if (!fits) {
-    return Bad("no build of " + name + " fits its swarmd " + machine.facts().release +
-               "\nhint: build the plugin for " + machine.facts().architecture +
-               " with the SDK of that release");
-  }
-  if (!plugin.section.empty() && settings) {
-    return Bad("its /etc/swarmd/swarmd.yaml has the settings of " + name +
-               "\nhint: remove the entry there, or leave out --settings");
-  }
-  if (plugin.section.empty() && (settings ? settings != plugin.settings : !plugin.settings))
-    (*changes)[SettingsPathOf(name)] = settings.value_or("");
-  return {};
-}
-
 bool HasSettings(const MachinePlugin& plugin) {
   const std::string text = plugin.settings.value_or(plugin.own_settings);
   return text.find_first_not_of("{} \n") != std::string::npos;
@@ -95,7 +65,8 @@ Status InstallPlugin(Invocation& run) {
   const auto plan = [&](const pb::Node& node, RemoteMachine& machine) -> Result<NodeStep> {
     SWARM_ASSIGN_OR_RETURN(MachinePlugins present, ReadMachinePlugins(machine, node));
     FileChanges changes;
-    SWARM_RETURN_IF_ERROR(PlanInstallation(machine, present, name, builds, settings, &changes));
+    SWARM_RETURN_IF_ERROR(
+        PlanInstallation(machine.facts(), present, name, builds, settings, &changes));
     const MachinePlugin& plugin = present.plugins[name];
     if (!settings) comparison.Add(node, plugin);
     NodeStep step{"has this build of " + name + " already"};
@@ -187,14 +158,46 @@ Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
       SWARM_ASSIGN_OR_RETURN(const PluginBuild* build, reader.Fetch(*source, file));
       if (build != nullptr) builds.push_back(build);
     }
-    SWARM_RETURN_IF_ERROR(PlanInstallation(
-        machine, present, name, builds, plugin.settings.value_or(plugin.own_settings), &changes));
+    SWARM_RETURN_IF_ERROR(PlanInstallation(machine.facts(), present, name, builds,
+                                           plugin.settings.value_or(plugin.own_settings),
+                                           &changes));
     machine.Say("It gets the plugin " + name + " from " + plugin_list::NameOf(leader) + ".");
   }
   return changes;
 }
 
 }  // namespace
+
+Status PlanInstallation(const MachineFacts& machine, MachinePlugins& present,
+                        const std::string& name, const std::vector<const PluginBuild*>& builds,
+                        const std::optional<std::string>& settings, FileChanges* changes) {
+  if (present.folder.empty())
+    return Bad("its swarmd is older than 0.5.0\nhint: run `swarmctl cluster upgrade` first");
+  const MachinePlugin& plugin = present.plugins[name];
+  bool fits = false;
+  for (const PluginBuild* build : builds) {
+    if (build->architecture != machine.architecture) continue;
+    fits = fits || build->folder == present.folder;
+    const auto installed = plugin.builds.find(build->path);
+    if (installed == plugin.builds.end() || installed->second != build->digest) {
+      (*changes)[build->path] = build->bytes;
+    } else {
+      changes->erase(build->path);
+    }
+  }
+  if (!fits) {
+    return Bad("no build of " + name + " fits its swarmd " + machine.release +
+               "\nhint: build the plugin for " + machine.architecture +
+               " with the SDK of that release");
+  }
+  if (!plugin.section.empty() && settings) {
+    return Bad("its /etc/swarmd/swarmd.yaml has the settings of " + name +
+               "\nhint: remove the entry there, or leave out --settings");
+  }
+  if (plugin.section.empty() && (settings ? settings != plugin.settings : !plugin.settings))
+    (*changes)[SettingsPathOf(name)] = settings.value_or("");
+  return {};
+}
 
 void SettingsComparison::Add(const pb::Node& node, const MachinePlugin& plugin) {
   const bool gets_defaults = plugin.section.empty() && !plugin.settings;

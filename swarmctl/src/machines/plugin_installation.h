@@ -2,12 +2,20 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
-#include "machines/machine_plugins.h"
+#include "machines/plugin_builds.h"
 #include "machines/remote_machine.h"
 
 namespace swarm::ctl {
+
+// Adds the files that the machine lacks to `changes`. `builds` are the .so files of one plugin, for
+// different CPUs and releases; of two builds for the same path, the later wins. Without `settings`,
+// the plugin keeps its current settings.
+Status PlanInstallation(const MachineFacts& machine, MachinePlugins& present,
+                        const std::string& name, const std::vector<const PluginBuild*>& builds,
+                        const std::optional<std::string>& settings, FileChanges* changes);
 
 // Compares the settings that a plugin would have after an installation without --settings. Any
 // manager can lead, so all managers must agree. A worker may keep settings of its own, but must not
