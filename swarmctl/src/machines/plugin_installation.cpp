@@ -72,7 +72,11 @@ Status InstallPlugin(Invocation& run) {
     NodeStep step{"has this build of " + name + " already"};
     if (!changes.empty()) {
       const std::string verb = plugin.IsUserPluginInUse() ? "updates " : "installs ";
-      step = PluginStep(machine, verb + name, changes);
+      const std::string version =
+          plugin_list::Of(node).value_or(plugin_list::List()).plugins[name].version;
+      step = PluginStep(
+          machine, verb + name + (version.empty() ? "" : ", which has version " + version + " now"),
+          changes);
       SWARM_RETURN_IF_ERROR(former.Read(machine, present, changes));
     } else if (present.restart_due || !machine.facts().runs_release ||
                (plugin_list::Of(node) && !plugin.runs)) {
