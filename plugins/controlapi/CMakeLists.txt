@@ -16,6 +16,7 @@ swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/external_ca_test.cpp
           tests/service_spec_test.cpp tests/service_statuses_test.cpp tests/task_lists_test.cpp
           tests/deployments_test.cpp tests/volumes_test.cpp tests/request_limits_test.cpp
+          tests/service_problems_test.cpp
   LINK controlapi_lib swarm_fakes swarm_test_support)
 swarm_add_test(controlapi_conformance_test LABEL conformance
   SOURCES tests/advice_test.cpp tests/conformance_test.cpp

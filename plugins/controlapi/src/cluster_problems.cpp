@@ -62,7 +62,7 @@ void ClusterProblems::OnVerdicts(const task_counts::Changes& changes) {
     const bool is_healthy = verdict.state > State::kRunning ||
                             (verdict.state == State::kRunning && verdict.counts.missing == 0 &&
                              !task_counts::IsJob(verdict.service->spec()));
-    if (is_healthy && !verdict.task) {
+    if (is_healthy && !verdict.task && !RunsNowhere(verdict)) {
       verdicts_.erase(verdict.service->id());
     } else {
       verdicts_.insert_or_assign(verdict.service->id(), verdict);

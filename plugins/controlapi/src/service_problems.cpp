@@ -88,6 +88,31 @@ void AddWithAdvice(Problem problem, const Verdict& verdict, const Task& task, co
   out->problems.push_back(std::move(problem));
 }
 
+void AddServiceWithoutNode(const pb::Service& service, const View& view, const LeaderFacts& facts,
+                           WallTime now, ProblemList* out) {
+  // The orchestrator may not have created the tasks of a new definition yet.
+  if (now < ToWallTime(service.meta().updated_at()) + kServiceNotifyDelay) {
+    out->undecided.insert("service/" + service.id());
+    return;
+  }
+  if (const auto node = UnreachableNodeOf(service, view, facts)) {
+    out->problems.push_back(ProblemOfUnreachableNode(service, *node, facts));
+    return;
+  }
+  Problem& problem = out->problems.emplace_back(ProblemOf(
+      service, ProblemKey("service", service.id(), "nowhere"), "runs on no node",
+      "no active node meets its constraints, has its platform, executor and networks, and allows "
+      "its privileges. Change the service or a node, or remove the service"));
+  problem.recovery = "has a node again";
+  problem.notify_after = kServiceNotifyDelay;
+  problem.command = "swarmctl service inspect " + problem.name;
+  // A service that never had a task may be waiting for nodes that join later.
+  (void)view.FindTasks(By::Service(service.id()), [&problem](const TaskPtr& /*task*/) {
+    problem.severity = Severity::kOutage;
+    return false;
+  });
+}
+
 void AddIfPaused(const Verdict& verdict, WallTime now, ProblemList* out) {
   const pb::Service& service = *verdict.service;
   const auto update = service.update_status().state();
@@ -133,6 +158,8 @@ void FindServiceProblems(const Verdict& verdict, const View& view, const LeaderF
     problem.recovery = job ? "has completed" : "has recovered";
     problem.notify_after = kServiceNotifyDelay;
     AddWithAdvice(std::move(problem), verdict, *verdict.task, view, facts, now, out);
+  } else if (RunsNowhere(verdict)) {
+    AddServiceWithoutNode(service, view, facts, now, out);
   } else if (verdict.state == State::kStarting || verdict.state == State::kUpdating ||
              verdict.counts.missing > 0 || (job && verdict.state == State::kRunning)) {
     out->undecided.insert("service/" + service.id());

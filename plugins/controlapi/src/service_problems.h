@@ -15,6 +15,11 @@ namespace swarm::controlapi {
 Problem ProblemOf(const pb::Service& service, std::string key, std::string summary,
                   std::string detail);
 
+// A replicated service is stopped on request, but a global service only because no node suits it.
+inline bool RunsNowhere(const task_counts::Verdict& verdict) {
+  return verdict.state == task_counts::State::kStopped && verdict.service->spec().has_global();
+}
+
 void FindServiceProblems(const task_counts::Verdict& verdict, const View& view,
                          const LeaderFacts& facts, WallTime now, ProblemList* out);
 // `service` is as it was when the rollback began. `failed` may be null.

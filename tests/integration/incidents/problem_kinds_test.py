@@ -35,7 +35,8 @@ NOTICES = {
 # it needs none.
 PAST = "it shows the past"
 INERT = "these objects have no state that can go wrong"
-SERVICES = ["service/fails", "service/waits", "service/update-", "volume/left-behind", "job/hung"]
+SERVICES = ["service/fails", "service/waits", "service/nowhere", "service/update-", "volume/left-behind",
+            "job/hung"]
 NODES = ["node/down", "node/silent", "node/unreachable", "node/executor-", "node/disk-full"]
 COMMANDS = {
     "access": ["grant/ends"],

@@ -38,6 +38,12 @@ class ServicesTest(ProblemRig):
         self.deploy("two", {"web": service(fails_once, deploy={"replicas": 2}, volumes=["data:/data"])})
         self.cure("service/update-", "two_web has a paused update")
 
+    def suit_no_node(self):
+        self.ctl("service", "create", "--name", "agent", "--mode", "global", "--constraint",
+                 "node.labels.agent==true", "box:1", "sh", "-c", SERVE)
+        self.cure("service/nowhere", "agent runs on no node", "node.labels.agent",
+                  fix=lambda: self.ctl("node", "update", "--label-add", "agent=true", "n1"))
+
     def lose_a_volume(self):
         self.deploy("db", {"db": service(SERVE, volumes=["data:/data"])}, "--wait")
         self.ctl("exec", "db_db", "sh", "-c", "echo row > /data/rows")
@@ -60,7 +66,8 @@ class ServicesTest(ProblemRig):
         Path("hung.yaml").write_text(json.dumps(
             {"services": {"migrate": service("sleep 9999"), "web": service(SERVE, depends_on=needs)}}))
         self.start(1, "hung", *self.words("stack", "deploy", "-c", "hung.yaml", "hung", at=1))
-        for step in self.release_badly, self.pause_an_update, self.lose_a_volume, self.lose_the_chat:
+        for step in (self.release_badly, self.pause_an_update, self.suit_no_node, self.lose_a_volume,
+                     self.lose_the_chat):
             step()
         self.cure("release/slow", "hung_web", "hung_migrate", fix=lambda: self.ctl("stack", "rm", "hung"))
         self.await_no_problems()
