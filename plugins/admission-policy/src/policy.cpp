@@ -78,12 +78,16 @@ Status Policy::CheckAsked(std::string_view noun, const pb::Annotations& object,
                           const privileges::Asker& asker) const {
   const Rule* for_others = nullptr;
   std::erase_if(asked, [&](const privileges::Asked& one) {
-    return !NeedsRule(one.kind) || std::any_of(rules_.begin(), rules_.end(), [&](const Rule& rule) {
-      if (!rule.Permits(one) || !rule.ConcernsService(object)) return false;
+    if (!NeedsRule(one.kind)) return true;
+    const Rule* closest = for_others;
+    for (const Rule& rule : rules_) {
+      if (!rule.Permits(one) || !rule.ConcernsService(object)) continue;
       if (rule.ConcernsCaller(asker)) return true;
-      for_others = &rule;
-      return false;
-    });
+      closest = &rule;
+    }
+    // Quote only a rule for a privilege that is refused.
+    for_others = closest;
+    return false;
   });
   if (asked.empty()) return Status::Ok();
   std::string why = "no rule of the plugin admission-policy permits it";

@@ -97,6 +97,16 @@ TEST(Policy, RulesNameServices) {
   EXPECT_FALSE(Check(policy, spec).ok());
 }
 
+TEST(Policy, ARefusalQuotesOnlyARuleForARefusedPrivilege) {
+  const pb::ServiceSpec spec = Asking("web", "swarm.devices", "/dev/a,/dev/b");
+  std::vector<std::string> rules = {"from=grant:ci allow=device:/dev/b", "allow=device:/dev/b"};
+  const Status refused = Check(Parsed(rules), spec);
+  EXPECT_FALSE(refused.ok());
+  EXPECT_EQ(refused.message().find("to others"), std::string::npos) << refused;
+  rules.emplace_back("from=grant:ci allow=device:/dev/a");
+  EXPECT_NE(Check(Parsed(rules), spec).message().find(rules.back()), std::string::npos);
+}
+
 TEST(Policy, RulesNameCallers) {
   const pb::ServiceSpec spec = Asking("web", "swarm.privileged", "true");
   Call at_leader;
