@@ -240,8 +240,9 @@ Status UpdateCluster(Invocation& run) {
                          run.client.Call<pb::UpdateClusterResponse>("UpdateCluster", request));
   if (grants > 0 && response.cluster().root_ca().has_root_rotation()) {
     run.Warn("all access grants (" + std::to_string(grants) +
-             ") become invalid when the rotation is complete. Then run `swarmctl access ls` on a "
-             "manager, revoke each grant, create it again, and give the new folder to its holder");
+             ") become invalid when the rotation is complete. Then run `swarmctl access renew NAME "
+             "--out FOLDER` on a "
+             "manager for each grant, and give the new folder to its holder");
   }
   if (network_report::EncryptionSetting(cluster.spec()) == true &&
       network_report::EncryptionSetting(*spec) == false)

@@ -288,6 +288,7 @@ TEST_F(GrantsTest, CredentialsArePrivateAndEndOnExpiryOrRootRotation) {
 
   const Finished rotation = manager_->Ctl({"cluster", "update", "default", "--rotate-ca"});
   ASSERT_EQ(rotation.code, 0) << rotation.err;
+  EXPECT_THAT(rotation.err, HasSubstr("swarmctl access renew NAME --out FOLDER"));
   EXPECT_THAT(rotation.err,
               HasSubstr("all access grants (1) become invalid when the rotation is complete"));
   ASSERT_TRUE(Eventually(
