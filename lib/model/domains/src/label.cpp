@@ -41,6 +41,8 @@ std::string HostErrorText(std::string_view host) {
   if (std::ranges::any_of(host, [](char c) { return static_cast<unsigned char>(c) > 127; })) {
     return "has non-ASCII letters: write the domain in the form that begins with xn--";
   }
+  if (host.find('_') != std::string_view::npos)
+    return "has an underscore, which a domain cannot contain: write a hyphen instead";
   return "has no valid domain: write a name such as shop.example.com, not an IP address";
 }
 

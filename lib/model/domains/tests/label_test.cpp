@@ -34,6 +34,7 @@ TEST(DomainLabelTest, ARefusalSaysWhatIsWrong) {
                                    {"b\xc3\xbc.example:80", "xn--"},
                                    {"10.0.0.1:80", "no valid domain"},
                                    {":80", "no valid domain"},
+                                   {"fix_login.example:80", "has an underscore"},
                                    {"a..example:80", "no valid domain"},
                                    {"-a.example:80", "no valid domain"},
                                    {"a.example:80/../x", "no valid path"},
