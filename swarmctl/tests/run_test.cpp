@@ -387,6 +387,13 @@ TEST_F(RunTest, RemovingACertificateNamesItsDomainsAndWhatTheyGetInstead) {
               testing::HasSubstr("of c.test. Visitors now get the certificate in the secret old"));
 }
 
+TEST_F(RunTest, ASmallLimitWithoutAUnitGetsAWarning) {
+  EXPECT_THAT(Run({"access", "update", "ci", "--limit", "memory=512"}).err,
+              testing::HasSubstr("counts bytes; add a unit, as in memory=512MiB"));
+  EXPECT_THAT(Run({"access", "update", "ci", "--limit", "memory=512MiB,tasks=512,images=0"}).err,
+              testing::Not(testing::HasSubstr("counts bytes")));
+}
+
 TEST_F(RunTest, TheVersionNeedsNoManager) {
   EXPECT_TRUE(Run({"version"}).out.starts_with("swarmctl 0."));
   EXPECT_EQ(Run({"--version"}).out, Run({"version"}).out);

@@ -1,4 +1,6 @@
 // swarmctl access: grant, inspect, ls, renew, revoke, update.
+#include <absl/strings/str_cat.h>
+
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -12,6 +14,7 @@
 #include "cli/errors.h"
 #include "cli/registration.h"
 #include "output/listing.h"
+#include "output/words.h"
 #include "pki/root_ca.h"
 #include "swarmd/v1/grants.pb.h"
 
@@ -67,7 +70,14 @@ Status ReadRights(Invocation& run, Request* request) {
       return run.Misused("invalid --limit " + gotext::Quote(text) +
                          ": write NAME=VALUE, such as tasks=200");
     }
-    (*request->mutable_limits())[text.substr(0, equals)] = text.substr(equals + 1);
+    const std::string name = text.substr(0, equals);
+    const std::string value = text.substr(equals + 1);
+    constexpr std::uint64_t kSmallestLikelySize = 1U << 20U;
+    const auto bytes = ParseUint(value, 10, 64);
+    if ((name == "memory" || name == "images") && bytes.ok() && *bytes > 0 &&
+        *bytes < kSmallestLikelySize)
+      run.Warn(absl::StrCat("--limit ", text, " counts bytes; add a unit, as in ", text, "MiB"));
+    (*request->mutable_limits())[name] = value;
   }
   return Status::Ok();
 }
