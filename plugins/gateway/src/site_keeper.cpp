@@ -20,6 +20,8 @@ constexpr int kMostAlerts = 200;
 
 constexpr std::size_t kOrdersAtOnce = 8;
 constexpr Millis kWaitForProxies = 10 * kSecond;
+// Proxies need a moment to find a new leader, or to reconnect after a restart of swarmd.
+constexpr Millis kWaitForReconnection = kMinute;
 constexpr Millis kProbeEvery = 30 * kSecond;
 constexpr Millis kExpiryWarningPeriod = 14 * kDay;
 // No timer runs longer than this, because the wall clock may jump.
@@ -56,6 +58,9 @@ SiteKeeper::SiteKeeper(ComponentContext& context, Router& router, std::unique_pt
 void SiteKeeper::Begin(const ViewPtr& view) {
   state_ = kStateRecord.Get(*view, "").value_or(api::StoredGatewayState());
   unsaved_alerts_ = kAlertsRecord.Has(*view, "");
+  // A change of leader does not end an outage.
+  const auto alerts = kAlertsRecord.Get(*view, "").value_or(api::CertificateAlerts());
+  if (alerts.failing_size() > 0 && alerts.failing(0).host().empty()) without_proxies_since_ = 0;
   for (auto& [name, id, stored] : kHostRecords.List(*view)) {
     hosts_[name].stored = std::move(stored);
     reviews_.Set(name, 0);
@@ -84,6 +89,15 @@ void SiteKeeper::OnCommit(const Commit& commit) {
       const bool removed = event.change == Change::kRemove;
       for (const auto& host : removed ? table_.Remove(service->id()) : table_.Put(service)) {
         reviews_.Set(host, 0);
+      }
+      // The service may have changed to another version of a certificate's secret.
+      for (const MessagePtr& version : {event.object, event.old_object}) {
+        if (!version) continue;
+        const pb::TaskSpec& task = static_cast<const pb::Service&>(*version).spec().task();
+        for (const pb::SecretReference& use : task.container().secrets()) {
+          if (own_certificates_.all().contains(use.secret_id()))
+            unread_secrets_.insert(use.secret_id());
+        }
       }
     } else if (event.table == Table::kTask) {
       // Review at once, because the proxies must move to a new port of the routing mesh before the
@@ -133,7 +147,7 @@ void SiteKeeper::Step() {
   for (certificates_in_step_ = 0; !unread_secrets_.empty(); ++certificates_in_step_) {
     if (certificates_in_step_ == kCertificatesPerStep) return StepSoon();
     const std::string id = unread_secrets_.extract(unread_secrets_.begin()).value();
-    own_certificates_.Set(id, context_.Read()->Get<pb::Secret>(id).get());
+    own_certificates_.Read(*context_.Read(), id);
     if (!unread_secrets_.empty()) continue;
     for (const auto& [name, host] : hosts_) reviews_.Set(name, 0);
   }
@@ -146,16 +160,29 @@ void SiteKeeper::Step() {
   }
   if (!std::exchange(feed_is_open_, true)) feed_.Open();
   const Millis order_at = BeginOrders(now);
-  const Millis next = std::min({order_at, BeginProbes(now), reviews_.first_time()});
-  std::set<std::string> failing = feed_.FailingHosts();
-  std::erase_if(failing,
-                [this](const std::string& host) { return !table_.hosts().contains(host); });
-  if (failing != std::exchange(failing_hosts_, failing)) unsaved_alerts_ = true;
+  const Millis next =
+      std::min({order_at, BeginProbes(now), FindFailingHosts(now), reviews_.first_time()});
   SetAlert("", "", order_obstacle_);
   Save();
   if (next == kNever || stepping_soon_) return;
   timer_ = context_.loop().After(std::chrono::milliseconds(std::min(next - now, kLongestSleep)),
                                  [this] { Step(); });
+}
+
+Millis SiteKeeper::FindFailingHosts(Millis now) {
+  std::set<std::string> failing = feed_.FailingHosts();
+  std::erase_if(failing,
+                [this](const std::string& host) { return !table_.hosts().contains(host); });
+  Millis report_at = kNever;
+  if (table_.hosts().empty() || feed_.HasProxies()) {
+    without_proxies_since_ = kNever;
+  } else {
+    without_proxies_since_ = feed_.AllowsAnyNode() ? std::min(without_proxies_since_, now) : 0;
+    report_at = without_proxies_since_ + kWaitForReconnection;
+  }
+  if (report_at <= now) failing = {""};
+  if (failing != std::exchange(failing_hosts_, failing)) unsaved_alerts_ = true;
+  return report_at <= now ? kNever : report_at;
 }
 
 void SiteKeeper::Review(const std::string& name, Millis now) {
@@ -232,12 +259,18 @@ void SiteKeeper::StopServing(const std::string& name, Millis now) {
 
 const OwnCertificate* SiteKeeper::ChooseOwn(const std::string& name, const std::string& stack,
                                             Millis now, Millis* review_at) {
-  const std::vector<const OwnCertificate*> candidates = own_certificates_.For(name, stack);
-  if (candidates.empty()) return nullptr;
+  const std::vector<const OwnCertificate*> all = own_certificates_.For(name, stack);
+  if (all.empty()) return nullptr;
   const auto reached = [now, review_at](Millis time) {
     if (time > now) *review_at = std::min(*review_at, time);
     return time <= now;
   };
+  std::vector<const OwnCertificate*> candidates;
+  for (const OwnCertificate* own : all) {
+    // A version may supersede other versions as soon as it becomes valid.
+    reached(own->bundle.begins_at);
+    if (!IsSuperseded(*own, all, now)) candidates.push_back(own);
+  }
   const auto chosen = std::ranges::find_if(candidates, [&reached](const OwnCertificate* own) {
     return reached(own->bundle.begins_at) && !reached(own->bundle.ends_at);
   });
@@ -419,6 +452,7 @@ void SiteKeeper::Write(kit::Reconciler::Done done) {
   if (unsaved_alerts_ && feed_is_open_) {
     unsaved_alerts_ = false;
     alerts.emplace();
+    if (failing_hosts_.contains("")) alerts->add_failing();
     for (const std::string& host : failing_hosts_) {
       if (alerts->failing_size() == kMostAlerts || !table_.hosts().contains(host)) continue;
       api::CertificateAlerts::Failing& failing = *alerts->add_failing();

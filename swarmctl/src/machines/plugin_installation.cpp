@@ -42,36 +42,6 @@ Status CheckPluginRuns(const RemoteMachine& machine, const pb::Node& node,
   return fault == labels.end() ? Status::Ok() : machine.Error(Escaped(fault->second));
 }
 
-// Adds the files that the machine lacks to `changes`. `builds` are the .so files of one plugin, for
-// different CPUs and releases. Without `settings`, the plugin keeps its current settings.
-Status PlanInstallation(const RemoteMachine& machine, MachinePlugins& present,
-                        const std::string& name, const std::vector<const PluginBuild*>& builds,
-                        const std::optional<std::string>& settings, FileChanges* changes) {
-  if (present.folder.empty())
-    return Bad("its swarmd is older than 0.5.0\nhint: run `swarmctl cluster upgrade` first");
-  const MachinePlugin& plugin = present.plugins[name];
-  bool fits = false;
-  for (const PluginBuild* build : builds) {
-    if (build->architecture != machine.facts().architecture) continue;
-    fits = fits || build->folder == present.folder;
-    const auto installed = plugin.builds.find(build->path);
-    if (installed == plugin.builds.end() || installed->second != build->digest)
-      (*changes)[build->path] = build->bytes;
-  }
-  if (!fits) {
-    return Bad("no build of " + name + " fits its swarmd " + machine.facts().release +
-               "\nhint: build the plugin for " + machine.facts().architecture +
-               " with the SDK of that release");
-  }
-  if (!plugin.section.empty() && settings) {
-    return Bad("its /etc/swarmd/swarmd.yaml has the settings of " + name +
-               "\nhint: remove the entry there, or leave out --settings");
-  }
-  if (plugin.section.empty() && (settings ? settings != plugin.settings : !plugin.settings))
-    (*changes)[SettingsPathOf(name)] = settings.value_or("");
-  return {};
-}
-
 bool HasSettings(const MachinePlugin& plugin) {
   const std::string text = plugin.settings.value_or(plugin.own_settings);
   return text.find_first_not_of("{} \n") != std::string::npos;
@@ -89,22 +59,24 @@ Status InstallPlugin(Invocation& run) {
   if (run.flags.Given("settings")) {
     SWARM_ASSIGN_OR_RETURN(settings, run.environment.read(run.flags.String("settings")));
   }
-  bool any_node_has_settings = false;
-  bool any_node_gets_defaults = false;
+  SettingsComparison comparison;
   bool plugin_fails = false;
   FormerPlugin former(run, name);
   const auto plan = [&](const pb::Node& node, RemoteMachine& machine) -> Result<NodeStep> {
     SWARM_ASSIGN_OR_RETURN(MachinePlugins present, ReadMachinePlugins(machine, node));
     FileChanges changes;
-    SWARM_RETURN_IF_ERROR(PlanInstallation(machine, present, name, builds, settings, &changes));
+    SWARM_RETURN_IF_ERROR(
+        PlanInstallation(machine.facts(), present, name, builds, settings, &changes));
     const MachinePlugin& plugin = present.plugins[name];
-    any_node_has_settings = any_node_has_settings || HasSettings(plugin);
-    any_node_gets_defaults =
-        any_node_gets_defaults || (!settings && changes.contains(SettingsPathOf(name)));
+    if (!settings) comparison.Add(node, plugin);
     NodeStep step{"has this build of " + name + " already"};
     if (!changes.empty()) {
       const std::string verb = plugin.IsUserPluginInUse() ? "updates " : "installs ";
-      step = PluginStep(machine, verb + name, changes);
+      const std::string version =
+          plugin_list::Of(node).value_or(plugin_list::List()).plugins[name].version;
+      step = PluginStep(
+          machine, verb + name + (version.empty() ? "" : ", which has version " + version + " now"),
+          changes);
       SWARM_RETURN_IF_ERROR(former.Read(machine, present, changes));
     } else if (present.restart_due || !machine.facts().runs_release ||
                (plugin_list::Of(node) && !plugin.runs)) {
@@ -119,11 +91,7 @@ Status InstallPlugin(Invocation& run) {
   };
   RollingChange change(run, "change");
   SWARM_RETURN_IF_ERROR(change.Plan(ArgumentsThatAre(run, true), plan));
-  if (any_node_has_settings && any_node_gets_defaults) {
-    return Bad("some nodes have settings for " + name +
-               ", and others would get its defaults, so nothing was changed\nhint: give the "
-               "settings with --settings FILE");
-  }
+  SWARM_RETURN_IF_ERROR(comparison.Check(name));
   Status status = change.Apply();
   if (status.ok() || !plugin_fails) return status;
   return {Code::kFailedPrecondition,
@@ -194,14 +162,63 @@ Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
       SWARM_ASSIGN_OR_RETURN(const PluginBuild* build, reader.Fetch(*source, file));
       if (build != nullptr) builds.push_back(build);
     }
-    SWARM_RETURN_IF_ERROR(PlanInstallation(
-        machine, present, name, builds, plugin.settings.value_or(plugin.own_settings), &changes));
+    SWARM_RETURN_IF_ERROR(PlanInstallation(machine.facts(), present, name, builds,
+                                           plugin.settings.value_or(plugin.own_settings),
+                                           &changes));
     machine.Say("It gets the plugin " + name + " from " + plugin_list::NameOf(leader) + ".");
   }
   return changes;
 }
 
 }  // namespace
+
+Status PlanInstallation(const MachineFacts& machine, MachinePlugins& present,
+                        const std::string& name, const std::vector<const PluginBuild*>& builds,
+                        const std::optional<std::string>& settings, FileChanges* changes) {
+  if (present.folder.empty())
+    return Bad("its swarmd is older than 0.5.0\nhint: run `swarmctl cluster upgrade` first");
+  const MachinePlugin& plugin = present.plugins[name];
+  bool fits = false;
+  for (const PluginBuild* build : builds) {
+    if (build->architecture != machine.architecture) continue;
+    fits = fits || build->folder == present.folder;
+    const auto installed = plugin.builds.find(build->path);
+    if (installed == plugin.builds.end() || installed->second != build->digest) {
+      (*changes)[build->path] = build->bytes;
+    } else {
+      changes->erase(build->path);
+    }
+  }
+  if (!fits) {
+    return Bad("no build of " + name + " fits its swarmd " + machine.release +
+               "\nhint: build the plugin for " + machine.architecture +
+               " with the SDK of that release");
+  }
+  if (!plugin.section.empty() && settings) {
+    return Bad("its /etc/swarmd/swarmd.yaml has the settings of " + name +
+               "\nhint: remove the entry there, or leave out --settings");
+  }
+  if (plugin.section.empty() && (settings ? settings != plugin.settings : !plugin.settings))
+    (*changes)[SettingsPathOf(name)] = settings.value_or("");
+  return {};
+}
+
+void SettingsComparison::Add(const pb::Node& node, const MachinePlugin& plugin) {
+  const bool gets_defaults = plugin.section.empty() && !plugin.settings;
+  if (node.spec().desired_role() != pb::MANAGER && !gets_defaults) return;
+  const std::string text = HasSettings(plugin) ? plugin.settings.value_or(plugin.own_settings) : "";
+  nodes_[Trim(text)].push_back(plugin_list::NameOf(node));
+  accepts_flag_ = accepts_flag_ || plugin.section.empty();
+}
+
+Status SettingsComparison::Check(const std::string& name) const {
+  if (nodes_.size() < 2 || !accepts_flag_) return {};
+  std::vector<std::string> groups;
+  groups.reserve(nodes_.size());
+  for (const auto& [text, nodes] : nodes_) groups.push_back(Join(nodes, ", "));
+  return Bad("the nodes would have different settings for " + name + " (" + Join(groups, "; ") +
+             "), so nothing was changed\nhint: give the settings with --settings FILE");
+}
 
 Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& password) {
   if (!machine.facts().cluster_id.empty()) return {};

@@ -35,7 +35,8 @@ NOTICES = {
 # it needs none.
 PAST = "it shows the past"
 INERT = "these objects have no state that can go wrong"
-SERVICES = ["service/fails", "service/waits", "service/update-", "volume/left-behind", "job/hung"]
+SERVICES = ["service/fails", "service/waits", "service/nowhere", "service/update-", "volume/left-behind",
+            "job/hung"]
 NODES = ["node/down", "node/silent", "node/unreachable", "node/executor-", "node/disk-full"]
 COMMANDS = {
     "access": ["grant/ends"],
@@ -47,7 +48,8 @@ COMMANDS = {
     "config": INERT,
     "context": "contexts are files of the user, which the cluster does not know",
     "engine": ["node/down", "node/logged-"],
-    "gateway": ["domain/errors", "domain/order", "gateway/wait", "gateway/rules", "node/gateway-failed"],
+    "gateway": ["domain/errors", "domain/order", "gateway/wait", "gateway/rules", "gateway/unserved",
+                "node/gateway-failed"],
     "image": ["node/logged-"],
     "info": NODES,
     "network": ["node/network", "service/unreachable", "cluster/unencrypted"],
