@@ -172,8 +172,10 @@ void PinKeeper::Decide(const QuestionPtr& question) {
     api::ImagePin& pin = PinOf(*question->task, &*pins);
     const std::size_t size = pin.ByteSizeLong();
     *response = question->Settle(&pin);
-    // Settle only adds to a pin.
-    if (pin.ByteSizeLong() == size) pins.reset();
+    // Settle only adds to a pin. A first pin that was taken from another service must be stored
+    // too, or it would change with that service.
+    const bool is_unstored = HasDigest(pin) && !kImagePins.Has(reader, question->task->service_id);
+    if (pin.ByteSizeLong() == size && !is_unstored) pins.reset();
     return pins;
   };
   if (!settle(*context_.Read())) return question->reply(Payload::Of(std::move(*response)));

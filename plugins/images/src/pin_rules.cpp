@@ -11,12 +11,15 @@
 #include "constraint/needs.h"
 #include "defaults/defaults.h"
 #include "jobs/one_off.h"
-#include "jobs/scheduled.h"
 #include "kit/caller.h"
+#include "registry/reference.h"
 #include "rollout/equivalence.h"
 #include "rollout/node_labels.h"
+#include "rollout/rollback.h"
+#include "rollout/tags.h"
 #include "service/image_pins.h"
 #include "service/release_records.h"
+#include "task_counts/verdict.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -76,28 +79,89 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
   return then.image_digest();
 }
 
-// Returns whether a deployment reruns this run-once job, such as a database migration. The job then
-// keeps its digest, because it must not get a newer image than the services with the same tag have.
-// A deployment that gives those services a new image also forces an update of the job.
-bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
-                           const api::ImagePin& last) {
-  const std::string& image = job.spec().task().container().image();
-  if (!jobs::RunsOnce(job.spec()) || last.image() != image ||
-      last.force_update() != job.spec().task().force_update())
-    return false;
-  const auto newest = NewestRelease(reader, job);
-  if (!newest || newest->origin() != api::Release::DEPLOY) return false;
-  const std::string& name = job.spec().annotations().name();
-  const auto written = newest->services().find(name);
-  const bool is_written_by_release = std::ranges::count(newest->to_write(), name) > 0 ||
-                                     (written != newest->services().end() &&
-                                      written->second.version() == job.spec_version().index());
-  return is_written_by_release &&
-         std::ranges::any_of(newest->services(), [&image](const auto& entry) {
-           const pb::ServiceSpec& spec = entry.second.spec();
-           return (spec.has_replicated() || spec.has_global()) &&
-                  spec.task().container().image() == image;
-         });
+// Returns the pins of the stack's other long-running services that have the service's tag.
+std::vector<api::ImagePin> PinsOfSiblings(const Reader& reader, const pb::Service& service,
+                                          const std::string& stack, const api::Release& newest) {
+  std::vector<api::ImagePin> out;
+  const auto named = reader.Find<pb::Service>(By::NamePrefix(stack + "_"));
+  if (!named.ok()) return out;
+  for (const auto& sibling : *named) {
+    const pb::ServiceSpec& spec = sibling->spec();
+    const auto released = newest.services().find(spec.annotations().name());
+    if (sibling->id() == service.id() || task_counts::IsJob(spec) ||
+        rollout::ServiceLabel(spec, access::kStackLabel) != stack ||
+        !rollout::HaveSameTag(spec, service.spec()) ||
+        (released != newest.services().end() && released->second.completed()))
+      continue;
+    const auto pins = services::kImagePins.Get(reader, sibling->id()).value_or(api::ImagePins());
+    api::ImagePin pin;
+    if (const api::ImagePin* own = FindPin(pins, PinScopeOf(*sibling))) pin = *own;
+    if (std::string digest = rollout::DigestIn(spec.task().container().image()); !digest.empty())
+      pin.set_digest(std::move(digest));
+    if (HasDigest(pin)) out.push_back(std::move(pin));
+  }
+  return out;
+}
+
+// If the newest release is a deployment that creates the service, returns the digest that its tag
+// had in the release before. A renamed service needs it, because its predecessor is removed first.
+std::string DigestBeforeCreation(const Reader& reader, const pb::Service& service,
+                                 const api::Release& newest) {
+  const std::string& name = service.spec().annotations().name();
+  const bool is_written =
+      std::ranges::count(newest.to_write(), name) > 0 ||
+      (newest.services().contains(name) && newest.services().at(name).changed());
+  if (newest.origin() != api::Release::DEPLOY || !is_written || service.has_previous_spec())
+    return "";
+  const auto before =
+      services::kReleases.Get(reader, services::ReleaseKey(newest.stack(), newest.number() - 1));
+  if (!before) return "";
+  for (const auto& [other, released] : before->services()) {
+    if (!task_counts::IsJob(released.spec()) && !released.completed() &&
+        rollout::HaveSameTag(released.spec(), service.spec()))
+      return rollout::DigestOf(released);
+  }
+  return "";
+}
+
+// Returns the digests that the service's stack runs under the service's tag. They may be empty.
+api::ImagePin PinOfStack(const Reader& reader, const pb::Service& service) {
+  const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
+  if (stack.empty() || !registry::IsMovableTag(service.spec().task().container().image()))
+    return {};
+  const api::Release newest = NewestRelease(reader, service).value_or(api::Release());
+  std::vector<api::ImagePin> pins = PinsOfSiblings(reader, service, stack, newest);
+  if (pins.empty()) pins.emplace_back().set_digest(DigestBeforeCreation(reader, service, newest));
+  if (std::ranges::count(pins, pins[0].digest(), &api::ImagePin::digest) == std::ssize(pins))
+    return pins[0];
+  // Take the newest image, because that is the image that needs a migration.
+  rollout::Releases releases;
+  for (auto& record : services::kReleases.List(reader, services::ReleaseKeyPrefix(stack)))
+    releases.Add(std::move(record.value));
+  auto first_releases = rollout::FirstReleasesOfDigests(releases);
+  first_releases[""] = 0;
+  return std::ranges::max(pins, {}, [&](const api::ImagePin& pin) {
+    const auto first = first_releases.find(pin.digest());
+    return first == first_releases.end() ? newest.number() + 1 : first->second;
+  });
+}
+
+// Returns whether the service takes the image that its stack runs under the same tag: each run of a
+// job does, and so does a new service. A forced update asks for the tag's newest image instead.
+// swarmctl also forces an update if the release is about to give the stack a new image.
+bool FollowsStack(const Reader& reader, const pb::Service& service, const api::ImagePins& stored) {
+  if (jobs::IsOneOff(service.spec())) return true;
+  const std::uint64_t last = stored.pins().empty() ? service.previous_spec().task().force_update()
+                                                   : stored.pins(0).force_update();
+  if (service.spec().task().force_update() != last) return false;
+  if (task_counts::IsJob(service.spec())) return true;
+  // A service from before release 0.5.0 has no pin either, but it has an image of its own.
+  bool is_new = stored.pins().empty();
+  (void)reader.FindTasks(By::Service(service.id()), [&is_new](const TaskPtr& task) {
+    is_new = is_new && task->status.state != pb::RUNNING;
+    return is_new;
+  });
+  return is_new;
 }
 
 // Finds the pin of the service that a `swarmctl run` job copies, so that the job runs the same
@@ -163,6 +227,10 @@ bool IsRollingBack(const pb::Service& service) {
 
 }  // namespace
 
+bool HasDigest(const api::ImagePin& pin) {
+  return !pin.digest().empty() || !pin.node_digests().empty();
+}
+
 bool PinsTags(const Reader& reader) {
   return defaults::RestartsTheSameTask(defaults::DefaultsOf(reader));
 }
@@ -200,14 +268,17 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
     inherited = FindPin(stored, current);
   } else if (jobs::IsOneOff(service.spec())) {
     inherited = FindOriginalsPin(reader, service.spec(), &original_pins);
-  } else if (!stored.pins().empty() && KeepsImageAsMigration(reader, service, stored.pins(0))) {
-    inherited = &stored.pins(0);
   } else if (ran && !service.has_job_status() && ReturnsTo(*ran, service)) {
     inherited = FindPin(stored, ScopeOfVersion(service, *ran));
   } else if (previous.image() == current.image() &&
              !rollout::SameLabelsForNodes(service.previous_spec(), service.spec())) {
     // The update was forced only to apply new labels, so keep the image.
     inherited = FindPin(stored, previous);
+  }
+  api::ImagePin of_stack;
+  if (inherited == nullptr && FollowsStack(reader, service, stored)) {
+    of_stack = PinOfStack(reader, service);
+    inherited = &of_stack;
   }
   if (inherited != nullptr) {
     current.set_digest(inherited->digest());

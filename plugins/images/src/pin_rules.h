@@ -9,14 +9,17 @@
 
 namespace swarm::image_sharing {
 
+// Whether the pin has a digest for all nodes or for some node.
+bool HasDigest(const api::ImagePin& pin);
 // Whether the cluster pins tags at all.
 bool PinsTags(const Reader& reader);
 // Returns whether any node resolves a tag for each task, as a Docker Engine and an older swarmd do.
 bool HasNodeWithoutPins(const Reader& reader);
 
 // Returns the service's stored pins, brought up to date. The pin of the service's current version
-// comes first. A changed image, a forced update and a new run of a job begin without a digest. A
-// rollback gets the digest of the version that it returns to.
+// comes first. A changed image and a forced update begin without a digest. A new service and a
+// job's run get the digest that their stack runs under the same tag. A rollback gets the digest of
+// the version that it returns to.
 api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service);
 
 // Returns the task's pin. Adds a pin without digests if there is none.

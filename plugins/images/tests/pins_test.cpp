@@ -231,6 +231,86 @@ TEST_F(PinsTest, TheRollbackOfAStackGivesTheDigestOfItsTargetOnce) {
   EXPECT_EQ(Start("m1", "v4"), "v4") << "the old image must not get rights that it never had";
 }
 
+// The stack "shop", whose services all have the tag of `web`.
+class StackPinsTest : public PinsTest {
+ protected:
+  StackPinsTest() {
+    world_.UpdateService(
+        "web", [](pb::ServiceSpec& spec) { spec.mutable_annotations()->set_name("shop_web"); });
+  }
+  void Add(const std::string& id, bool is_job, std::uint64_t force_update = 0) {
+    world_.AddService(id, 1, [&](pb::Service& service) {
+      pb::ServiceSpec& spec = *service.mutable_spec();
+      spec.mutable_annotations()->set_name("shop_" + id);
+      (*spec.mutable_annotations()->mutable_labels())[access::kStackLabel] = "shop";
+      spec.mutable_task()->set_force_update(force_update);
+      if (is_job) spec.mutable_replicated_job();
+    });
+  }
+  std::string PinOfNextRun(const std::string& id) {
+    world_.Write([&](Transaction& tx) {
+      auto job = std::make_shared<pb::Service>(*tx.Get<pb::Service>(id));
+      auto& iteration = *job->mutable_job_status()->mutable_job_iteration();
+      iteration.set_index(iteration.index() + 1);
+      return tx.Update(std::move(job));
+    });
+    return contents_[CurrentPins(*world_.view(), *world_.Service(id)).pins(0).digest()];
+  }
+  // Stores a deployment in which `web` ran the content.
+  void SaveRelease(std::uint64_t number, const pb::ServiceSpec& web, const std::string& content) {
+    api::Release release;
+    release.set_stack("shop");
+    release.set_number(number);
+    release.set_origin(api::Release::DEPLOY);
+    release.add_to_write("shop_site");
+    *(*release.mutable_services())["shop_web"].mutable_spec() = web;
+    (*release.mutable_services())["shop_web"].set_image_digest(Digest(content));
+    world_.Write([&](Transaction& tx) {
+      return services::kReleases.Put(tx, services::ReleaseKey("shop", number), release);
+    });
+  }
+};
+
+TEST_F(StackPinsTest, EachRunOfAJobHasTheImageOfItsStackUnlessItIsForced) {
+  Start("m1", "v1");
+  Add("job", true);
+  EXPECT_EQ(PinOfNextRun("job"), "v1");
+  Force();
+  Start("m1", "v2");
+  EXPECT_EQ(PinOfNextRun("job"), "v2");
+  SetImage("image:latest@" + Digest("v3"));
+  EXPECT_EQ(PinOfNextRun("job"), "v3");
+  world_.UpdateService("job",
+                       [](pb::ServiceSpec& spec) { spec.mutable_task()->set_force_update(1); });
+  EXPECT_EQ(CurrentPins(*world_.view(), *world_.Service("job")).pins(0).digest(), "");
+  EXPECT_EQ(PinOfNextRun("job"), "v3");
+  SetImage("other");
+  Start("m1", "x");
+  EXPECT_EQ(PinOfNextRun("job"), "");
+}
+
+TEST_F(StackPinsTest, ANewServiceTakesTheImageOfItsStackOnce) {
+  Add("worker", false);
+  Start("m1", "v1");
+  EXPECT_EQ(Ask(AddTask("w1", "worker")), "v1");
+  Add("newest", false, 1);
+  EXPECT_EQ(Ask(AddTask("w1", "newest")), "");
+  SaveRelease(1, world_.Service("web")->spec(), "v1");
+  Force();
+  EXPECT_EQ(Start("m1", "v2"), "v2");
+  EXPECT_EQ(Ask(AddTask("w1", "worker")), "v1");
+  Add("job", true);
+  EXPECT_EQ(PinOfNextRun("job"), "v2") << "of the stack's two images, a job gets the newer image";
+}
+
+TEST_F(StackPinsTest, ARenamedServiceKeepsItsImage) {
+  for (const std::uint64_t number : {1U, 2U})
+    SaveRelease(number, world_.Service("web")->spec(), "v1");
+  world_.RemoveService("web");
+  Add("site", false);
+  EXPECT_EQ(Ask(AddTask("w1", "site")), "v1");
+}
+
 TEST_F(PinsTest, AnUnconfirmedDigestIsPinnedOnlyForItsWorker) {
   EXPECT_EQ(Start("w1", "forged"), "forged");
   EXPECT_EQ(Start("w1", "v2"), "forged");

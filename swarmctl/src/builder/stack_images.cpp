@@ -441,6 +441,7 @@ class StackImages::Impl {
 
   // Sets the image of a service without a build, from the registry's answer or the stored service.
   void Resolve(ServiceImage& service) {
+    service.wanted->always_pulls = FollowsTag(service, false);
     const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
     const std::string digest = same ? DigestIn(service.stored->task().container().image()) : "";
     if (service.query) {

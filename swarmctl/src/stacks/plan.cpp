@@ -14,6 +14,7 @@
 #include "reasons/readiness.h"
 #include "registry/reference.h"
 #include "rollout/plan_text.h"
+#include "rollout/tags.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "service/warnings.h"
@@ -45,6 +46,10 @@ pb::Mount::VolumeOptions CreationOptions(const pb::Mount::VolumeOptions& all) {
 
 bool HaveSameImage(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   return a.task().container().image() == b.task().container().image();
+}
+
+bool IsCreated(const ServiceStep& step) {
+  return step.action == Action::kCreate || step.action == Action::kReplace;
 }
 
 bool StartsTasks(const ServiceStep& step) {
@@ -96,7 +101,7 @@ class Planner {
     WarnOfVolumes();
     PlanServices();
     RepeatMigrations();
-    RenewImagesOfMigrations();
+    AskForNewestImages();
     PlanPorts(state_.services.services(), &plan_);
     AddEffects();
     const std::set<std::string> used = PayloadsUsedAfterwards();
@@ -361,23 +366,35 @@ class Planner {
     }
   }
 
-  // If a migration job and a service have the same tag, the leader lets the job keep its pinned
-  // digest. So set the job's `renews_image` when that service gets a new image.
-  void RenewImagesOfMigrations() {
-    for (ServiceStep& job : plan_.services) {
-      const auto gets_new_image = [&](const ServiceStep& step) {
-        return step.stored != nullptr && !IsJob(step.spec) && HaveSameImage(step.spec, job.spec) &&
-               !KeepsItsImage(step);
+  // The leader gives a job or a new service the image that the stack already runs under its tag,
+  // unless its update is forced. So force the update if the user asks for the newest image, or if
+  // this release gives the newest image to another service, which may be written later.
+  void AskForNewestImages() {
+    // Go backwards, so that a new service is decided before its migrations.
+    for (std::size_t i = plan_.services.size(); i-- > 0 && state_.pins_tags;) {
+      ServiceStep& step = plan_.services[i];
+      const convert::StackService& service = stack_.services[i].second;
+      const auto may_run_older_image = [&](const pb::Service& other) {
+        const auto digest = state_.digests.find(other.id());
+        return IsServiceOf(stack_.name, other) && !IsJob(other.spec()) &&
+               rollout::HaveSameTag(other.spec(), step.spec) &&
+               (digest == state_.digests.end() || digest->second != service.newest_digest);
       };
-      const bool runs_again = job.action == Action::kUpdate || job.action == Action::kRepeat ||
-                              job.action == Action::kRerun;
-      if (!state_.pins_tags || !runs_again || !jobs::RunsOnce(job.spec) ||
-          !HaveSameImage(job.spec, job.stored->spec()) ||
-          !registry::IsMovableTag(job.spec.task().container().image()) ||
-          std::ranges::none_of(plan_.services, gets_new_image))
+      const auto gets_new_image = [&](const ServiceStep& other) {
+        return !IsJob(other.spec) && rollout::HaveSameTag(other.spec, step.spec) &&
+               (IsCreated(other) ? other.spec.task().force_update() > 0 : !KeepsItsImage(other));
+      };
+      const bool runs = IsCreated(step) || (IsJob(step.spec) && step.action != Action::kNone);
+      if (!runs || jobs::RunsOnlyOnSchedule(step.spec) ||
+          !registry::IsMovableTag(step.spec.task().container().image()) ||
+          std::ranges::none_of(state_.services.services(), may_run_older_image) ||
+          (!service.always_pulls && std::ranges::none_of(plan_.services, gets_new_image)))
         continue;
-      job.renews_image = true;
-      ChooseAction(stack_.name, names_, &job, &plan_);
+      if (IsCreated(step)) {
+        step.spec.mutable_task()->set_force_update(1);
+      } else if (!std::exchange(step.renews_image, true)) {
+        ChooseAction(stack_.name, names_, &step, &plan_);
+      }
     }
   }
 

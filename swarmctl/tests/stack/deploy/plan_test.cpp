@@ -383,6 +383,25 @@ TEST_F(PlanTest, ReportsPortsThatCloseOrAreBrieflyUnavailable) {
               IsEmpty());
 }
 
+TEST_F(PlanTest, AJobOrANewServiceIsForcedOnlyIfTheNewestImageIsWanted) {
+  state_.pins_tags = true;
+  const auto forced = [this](const std::string& worker) {
+    const Plan plan = PlanFor(
+        "services: {web: {image: i}, migrate: {image: i}, worker: {image: i, depends_on: "
+        "{migrate: {condition: service_completed_successfully}}, " +
+        worker + "}}");
+    std::vector<std::string> out;
+    for (const ServiceStep& step : plan.services) {
+      if (step.spec.task().force_update() > 0) out.push_back(step.key);
+    }
+    return out;
+  };
+  EXPECT_THAT(forced("pull_policy: always"), IsEmpty()) << "a new stack has no older image";
+  Store(Web(""));
+  EXPECT_THAT(forced(""), IsEmpty());
+  EXPECT_THAT(forced("pull_policy: always"), ElementsAre("migrate", "worker"));
+}
+
 TEST_F(PlanTest, AMigrationWithFilesRunsAgainForANewDependant) {
   const auto file = [](const std::string& mounts, const std::string& image) {
     return "services: {migrate: {image: i, volumes: [" + mounts + "]}, web: {image: " + image +
