@@ -35,6 +35,8 @@ struct ClusterState {
   std::set<std::string> moved_tags;
   // The digests that the last release recorded, by service ID.
   std::map<std::string, std::string> digests;
+  // The number of the first release that ran each digest.
+  std::map<std::string, std::uint64_t> first_releases;
   bool pins_tags = false;  // if true, a service keeps its image when the tag moves
   // True if the stack has encrypted networks, but the ingress network is not encrypted.
   bool has_unencrypted_ingress = false;

@@ -17,6 +17,7 @@
 #include "rollout/history.h"
 #include "rollout/rollback.h"
 #include "rollout/rollout.h"
+#include "rollout/tags.h"
 #include "stacks/addresses.h"
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
@@ -96,13 +97,14 @@ void ReadDigests(Invocation& run, const std::string& stack, ClusterState* state)
   const rollout::TagDigests tags =
       images.ok() ? rollout::DigestsOfTags(*images) : rollout::TagDigests();
   state->pins_tags = tags.are_pinned;
+  state->first_releases = rollout::FirstReleasesOfDigests(*releases);
   for (const auto& [name, service] : releases->rbegin()->services()) {
-    if (service.image_digest().empty()) continue;
-    state->digests[service.id()] = service.image_digest();
+    const std::string digest = rollout::DigestOf(service);
+    if (digest.empty()) continue;
+    state->digests[service.id()] = digest;
     const auto tag =
         tags.by_tag.find(rollout::FamiliarImage(service.spec().task().container().image()));
-    if (tag != tags.by_tag.end() && tag->second != service.image_digest())
-      state->moved_tags.insert(service.id());
+    if (tag != tags.by_tag.end() && tag->second != digest) state->moved_tags.insert(service.id());
   }
 }
 

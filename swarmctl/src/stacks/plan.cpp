@@ -293,11 +293,7 @@ class Planner {
         step.changes.clear();
         step.description.clear();
       }
-      if (KeepsItsImage(step) && state_.moved_tags.contains(step.stored->id()))
-        Warn("service " + step.name(),
-             "its tag now points to another image, but the service keeps its current image; "
-             "`swarmctl service restart " +
-                 step.name() + "` gives it the new image");
+      WarnOfImage(step);
       if (step.action == Action::kNone) HandleUnchangedService(&step);
       WarnOfService(step, ReportObstacle(service, step));
     }
@@ -338,6 +334,40 @@ class Planner {
     return false;
   }
 
+  // `service restart` and image updates run no migration, so they do not suit a service with one.
+  void WarnOfImage(const ServiceStep& step) {
+    const bool has_migration = std::ranges::any_of(step.needs, [&](const ServiceStep::Need& need) {
+      const pb::ServiceSpec& job = plan_.services[need.step].spec;
+      return need.waits && jobs::RunsOnce(job) && rollout::HaveSameTag(job, step.spec);
+    });
+    if (KeepsItsImage(step) && state_.moved_tags.contains(step.stored->id())) {
+      Warn("service " + step.name(),
+           "its tag now points to another image, but the service keeps its current image; " +
+               (has_migration
+                    ? "to migrate and update it, give it `pull_policy: always`, or update all "
+                      "images with `swarmctl stack deploy " +
+                          stack_.name + " --resolve-image always`"
+                    : "`swarmctl service restart " + step.name() + "` gives it the new image"));
+    }
+    const auto& labels = step.spec.annotations().labels();
+    const auto updates = labels.find("swarm.image-updates");
+    if (has_migration && !IsJob(step.spec) && updates != labels.end() && updates->second != "false")
+      Warn("service " + step.name(),
+           "the label swarm.image-updates gives it new images without running its migration; "
+           "remove the label, and deploy with `pull_policy: always` instead");
+  }
+
+  // Returns whether the service runs a newer image of the job's tag than the job last ran, as after
+  // `service restart` or an image update.
+  bool IsAheadOf(const ServiceStep& step, const ServiceStep& job) const {
+    const auto own = state_.digests.find(step.stored == nullptr ? "" : step.stored->id());
+    const auto jobs_own = state_.digests.find(job.stored->id());
+    return state_.pins_tags && own != state_.digests.end() && jobs_own != state_.digests.end() &&
+           !IsJob(step.spec) && registry::IsMovableTag(job.spec.task().container().image()) &&
+           rollout::HaveSameTag(step.stored->spec(), job.spec) &&
+           state_.first_releases.at(own->second) > state_.first_releases.at(jobs_own->second);
+  }
+
   // Returns whether the service keeps its current image, whatever its tag refers to now.
   bool KeepsItsImage(const ServiceStep& step) const {
     if (step.stored == nullptr || IsJob(step.spec)) return false;
@@ -346,7 +376,7 @@ class Planner {
             HaveSameImage(step.spec, step.stored->spec()));
   }
 
-  // Reruns the migrations of changed services: the one-time jobs that they wait for in
+  // Reruns the migrations of changed or newer services: the one-time jobs that they wait for in
   // `depends_on`. A job with a bind mount is rerun because its files on the node may have changed
   // unnoticed, and Compose runs the job each time.
   void RepeatMigrations() {
@@ -354,14 +384,16 @@ class Planner {
     // A service comes after its dependencies, so going backwards also covers a chain of jobs.
     for (auto step = plan_.services.rbegin(); step != plan_.services.rend(); ++step) {
       const bool keeps_tasks = step->action == Action::kUpdate && !step->replaces_tasks;
-      if (step->action == Action::kNone || step->action == Action::kRerun || keeps_tasks) continue;
+      const bool changes =
+          step->action != Action::kNone && step->action != Action::kRerun && !keeps_tasks;
       for (const ServiceStep::Need& need : step->needs) {
         ServiceStep& job = plan_.services[need.step];
-        if (need.waits && job.action == Action::kNone && jobs::RunsOnce(job.spec) &&
-            ((state_.moved_tags.contains(job.stored->id()) && !KeepsItsImage(*step)) ||
-             (step->renews_image && HaveSameImage(step->spec, job.spec)) ||
-             std::ranges::any_of(job.spec.task().container().mounts(), is_bind)))
-          job.action = Action::kRepeat;
+        if (!need.waits || job.action != Action::kNone || !jobs::RunsOnce(job.spec)) continue;
+        const bool may_have_new_files =
+            (state_.moved_tags.contains(job.stored->id()) && !KeepsItsImage(*step)) ||
+            (step->renews_image && HaveSameImage(step->spec, job.spec)) ||
+            std::ranges::any_of(job.spec.task().container().mounts(), is_bind);
+        if ((changes && may_have_new_files) || IsAheadOf(*step, job)) job.action = Action::kRepeat;
       }
     }
   }

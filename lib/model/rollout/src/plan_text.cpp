@@ -20,8 +20,7 @@ std::string ActionText(const ServiceStep& step, bool built) {
       return task_counts::IsJob(step.spec) ? "would run again, because its last run failed"
                                            : "would restart its failed tasks";
     case Action::kRepeat:
-      return "would run again, because its files may be new and a service that waits for it "
-             "changes";
+      return "would run again, because a service that waits for it changes or has a newer image";
     case Action::kUpdate:
       break;
   }

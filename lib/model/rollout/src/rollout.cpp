@@ -22,7 +22,7 @@ const char* PastTenseOf(const api::ReleasePlan::Step& step) {
       return IsJob(step.spec()) ? "runs again, because its last run failed"
                                 : "restarts its failed tasks";
     case api::ReleasePlan::REPEAT:
-      return "runs again, because its files may be new and a service that waits for it changes";
+      return "runs again, because a service that waits for it changes or has a newer image";
     case api::ReleasePlan::REDO:
       return "runs again, because its release was rolled back and its data was restored";
     default:

@@ -402,6 +402,25 @@ TEST_F(PlanTest, AJobOrANewServiceIsForcedOnlyIfTheNewestImageIsWanted) {
   EXPECT_THAT(forced("pull_policy: always"), ElementsAre("migrate", "worker"));
 }
 
+TEST_F(PlanTest, AMigrationRunsAgainIfItsDependantHasANewerImage) {
+  const auto file = [](const std::string& keys) {
+    return "services: {migrate: {image: i}, web: {image: i, depends_on: {migrate: {condition: "
+           "service_completed_successfully}}, " +
+           keys + "}}";
+  };
+  state_.pins_tags = true;
+  state_.first_releases = {{"v1", 1}, {"v2", 2}};
+  Store(file(""));
+  state_.digests = {{"s_migrate", "v1"}, {"s_web", "v2"}};
+  EXPECT_EQ(PlanFor(file("")).services.at(0).action, Action::kRepeat);
+  state_.digests = {{"s_migrate", "v2"}, {"s_web", "v1"}};
+  state_.moved_tags = {"s_web"};
+  EXPECT_EQ(PlanFor(file("")).services.at(0).action, Action::kNone) << "web was rolled back";
+  EXPECT_THAT(PlanFor(file("deploy: {labels: {swarm.image-updates: 'true'}}")).warnings,
+              ElementsAre(HasSubstr("`swarmctl stack deploy s --resolve-image always`"),
+                          HasSubstr("without running its migration")));
+}
+
 TEST_F(PlanTest, AMigrationWithFilesRunsAgainForANewDependant) {
   const auto file = [](const std::string& mounts, const std::string& image) {
     return "services: {migrate: {image: i, volumes: [" + mounts + "]}, web: {image: " + image +
