@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/canonical_bytes.h"
 #include "jobs/scheduled.h"
@@ -12,6 +13,7 @@
 #include "stack_state.h"
 #include "swarm/times.h"
 #include "task_counts/tally.h"
+#include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::releases {
@@ -36,19 +38,69 @@ const api::Release* RollbackThatUndid(const rollout::Releases& releases, const s
   return nullptr;
 }
 
-// Repeats the migrations whose data was restored after a rollback. A rollback alone repeats none,
-// because most migrations must not run twice on the same data.
+// Returns whether the cluster records the volume's copies, so that a volume without a record is
+// new.
+bool IsRecordedVolume(const pb::Mount& mount) {
+  const pb::Driver& driver = mount.volume_options().driver_config();
+  return mount.type() == pb::Mount::VOLUME && !mount.readonly() && !mount.source().empty() &&
+         mount.source().find("{{") == std::string::npos && driver.options().empty() &&
+         (driver.name().empty() || driver.name() == "local");
+}
+
+// Returns whether the step starts its service on a new volume in place of earlier data. A volume at
+// an additional path, such as one for logs, replaces nothing. `stored` is null for a new service.
+bool StartsEmpty(const api::ReleasePlan::Step& step, const pb::Service* stored,
+                 const Reader& store) {
+  const pb::ServiceSpec& spec = step.spec();
+  const auto is_stopped = [](const pb::ServiceSpec& one) {
+    return one.has_replicated() && one.replicated().replicas() == 0;
+  };
+  const auto policy = spec.annotations().labels().find(std::string(volumes::kPolicyLabel));
+  if (!rollout::ChangesService(step) || is_stopped(spec) ||
+      (policy != spec.annotations().labels().end() && policy->second == volumes::kDisposable))
+    return false;
+  return std::ranges::any_of(spec.task().container().mounts(), [&](const pb::Mount& mount) {
+    const auto is_data = [](const api::LocalVolume& copy) {
+      return copy.state() != api::LocalVolume::SET_ASIDE;
+    };
+    if (!IsRecordedVolume(mount) ||
+        std::ranges::any_of(volumes::StoredCopies(store, mount.source()), is_data))
+      return false;
+    if (stored == nullptr) return true;
+    const auto& before = stored->spec().task().container().mounts();
+    const auto old = std::ranges::find(before, mount.target(), &pb::Mount::target);
+    if (old != before.end()) return old->source() != mount.source() || is_stopped(stored->spec());
+    return std::ranges::any_of(
+        volumes::StoredCopies(store, NameOf(step), volumes::kCopyUserIndex),
+        [&mount](const auto& copy) { return copy.volume().slot().target() == mount.target(); });
+  });
+}
+
+// Repeats the migrations whose data starts empty, or was restored after a rollback. A rollback
+// alone repeats none, because most migrations must not run twice on the same data.
 void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::ReleasePlan* plan,
                           std::vector<std::string>* warnings) {
   if (std::ranges::none_of(plan->steps(), jobs::RunsOnce, &api::ReleasePlan::Step::spec)) return;
   const rollout::MigrationNeeds needs = rollout::DirectNeedsOf(*plan);
   const rollout::Releases releases = ReleasesOf(recorder, store);
+  std::set<std::string> emptied;
+  for (const api::ReleasePlan::Step& step : plan->steps()) {
+    const auto stored = recorder.services().find(NameOf(step));
+    if (StartsEmpty(step, stored == recorder.services().end() ? nullptr : stored->second.get(),
+                    store))
+      emptied.insert(NameOf(step));
+  }
+  const auto is_emptied = [&emptied](const std::string& name) { return emptied.contains(name); };
   for (api::ReleasePlan::Step& step : *plan->mutable_steps()) {
     const std::string& name = NameOf(step);
     const auto job = recorder.services().find(name);
     if (step.action() != api::ReleasePlan::NONE || !jobs::RunsOnce(step.spec()) ||
         job == recorder.services().end())
       continue;
+    if (std::ranges::any_of(rollout::WithNeeds({name}, needs), is_emptied)) {
+      step.set_action(api::ReleasePlan::REDO);
+      continue;
+    }
     const api::Release* rollback = RollbackThatUndid(releases, name);
     if (rollback == nullptr) continue;
     const WallTime ran_at = ToWallTime(job->second->job_status().last_execution());

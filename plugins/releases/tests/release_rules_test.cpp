@@ -278,6 +278,26 @@ TEST_F(ReleaseRulesTest, AnUndoneMigrationOnlyCausesAWarningIfItsDataWasNotResto
   EXPECT_THAT(output_, testing::Not(HasSubstr("does not run again")));
 }
 
+TEST_F(ReleaseRulesTest, AMigrationRunsAgainIfANewVolumeReplacesItsData) {
+  const auto mount_in_db = [this](const std::string& volume) {
+    api::ReleasePlan plan = PlanThatChanges({"db"}, false);
+    pb::ContainerSpec& db =
+        *plan.mutable_steps(0)->mutable_spec()->mutable_task()->mutable_container();
+    db.clear_mounts();
+    pb::Mount& mount = *db.add_mounts();
+    mount.set_type(pb::Mount::VOLUME);
+    mount.set_source(volume);
+    mount.set_target("/data");
+    const Names written = Begin(plan);
+    Conclude(api::Release::CONVERGED);
+    return written;
+  };
+  EXPECT_THAT(mount_in_db("a"), ElementsAre("db")) << "the volume is at an additional path";
+  EXPECT_THAT(mount_in_db("a"), ElementsAre("db"));
+  EXPECT_THAT(mount_in_db("b"), ElementsAre("db", "migrate"));
+  EXPECT_THAT(output_, HasSubstr("starts empty"));
+}
+
 TEST_F(ReleaseRulesTest, ARestoreWithoutARollbackRepeatsNoMigration) {
   Deploy({"migrate"});
   world_.SetState(tasks_["migrate"], pb::COMPLETE);

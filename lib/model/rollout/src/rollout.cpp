@@ -24,7 +24,7 @@ const char* PastTenseOf(const api::ReleasePlan::Step& step) {
     case api::ReleasePlan::REPEAT:
       return "runs again, because a service that waits for it changes or has a newer image";
     case api::ReleasePlan::REDO:
-      return "runs again, because its release was rolled back and its data was restored";
+      return "runs again, because its data was restored or starts empty";
     default:
       return "created";
   }
