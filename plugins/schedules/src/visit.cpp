@@ -8,6 +8,7 @@
 #include "record.h"
 #include "run.h"
 #include "schedule.h"
+#include "service/image_pins.h"
 
 namespace swarm::schedules {
 namespace {
@@ -75,6 +76,9 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
     record.last_run = now_seconds;
     auto changed = std::make_shared<pb::Service>(*service);
     Run(changed.get(), now);
+    // Nobody watches a scheduled restart, so it must not upgrade the service.
+    if (!IsJob(service->spec()))
+      SWARM_RETURN_IF_ERROR(services::KeepPinnedImage(tx, *service, *changed));
     SWARM_RETURN_IF_ERROR(tx.Update(std::move(changed)));
   }
   SWARM_RETURN_IF_ERROR(WriteRecord(tx, service_id, record));

@@ -9,6 +9,7 @@
 #include "defaults/defaults.h"
 #include "hung_runs.h"
 #include "schedules_world.h"
+#include "service/image_pins.h"
 #include "swarm/admission.h"
 #include "swarmd/v1/audit.pb.h"
 
@@ -55,6 +56,17 @@ TEST_F(RunsTest, ARestartIsAnUpdateLikeAForcedOne) {
   EXPECT_EQ(after->previous_spec().SerializeAsString(), before->spec().SerializeAsString());
   EXPECT_FALSE(after->has_update_status());
   EXPECT_GT(after->spec_version().index(), before->spec_version().index());
+}
+
+TEST_F(RunsTest, ARestartKeepsTheImage) {
+  world_.Lead();
+  world_.AddRestarted("web", {{"", "* * * * *"}});
+  swarmd::v1::ImagePins pins;
+  (*pins.add_pins() = services::PinScopeOf(*world_.Service("web"))).set_digest("v1");
+  world_.Write([&](Transaction& tx) { return services::kImagePins.Put(tx, "web", pins); });
+  ASSERT_TRUE(world_.Until([&] { return world_.Restarts("web") == 3; }, 5min));
+  EXPECT_EQ(services::PinnedDigestOf(*world_.view(), *world_.Service("web")), "v1");
+  EXPECT_EQ(services::kImagePins.Get(*world_.view(), "web").value_or(pins).pins_size(), 2);
 }
 
 TEST_F(RunsTest, AJobBeginsANewIteration) {

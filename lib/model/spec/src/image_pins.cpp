@@ -37,6 +37,21 @@ std::string PinnedDigestOf(const Reader& reader, const pb::Service& service) {
   return is_current ? record->pins(0).digest() : "";
 }
 
+Status KeepPinnedImage(Transaction& tx, const pb::Service& service, const pb::Service& restarted) {
+  const auto stored = kImagePins.Get(tx, service.id());
+  if (!stored || stored->pins().empty() || !SameScope(stored->pins(0), PinScopeOf(service)))
+    return Status::Ok();
+  const ImagePin& kept = stored->pins(0);
+  swarmd::v1::ImagePins next;
+  (*next.add_pins() = kept).set_force_update(restarted.spec().task().force_update());
+  for (const ImagePin& pin : stored->pins()) {
+    // Drop the pins of earlier restarts, or the record would grow with each restart.
+    if (&pin == &kept || pin.image() != kept.image() || pin.digest() != kept.digest())
+      *next.add_pins() = pin;
+  }
+  return kImagePins.Put(tx, service.id(), next);
+}
+
 void ForEachPinnedImage(const Reader& reader,
                         const std::function<void(const pb::ServiceSpec& spec)>& visit) {
   for (const auto& record : kImagePins.List(reader)) {
