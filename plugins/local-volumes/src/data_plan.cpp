@@ -51,7 +51,7 @@ class DataPlanner {
       std::set<std::string> image_volumes;
       for (const std::string& path : request_.services(index++).image_volumes())
         image_volumes.insert(volumes::CleanPath(path));
-      AddChanges(service);
+      AddChanges(service, image_volumes);
       for (const VolumeMount& mount : MountsOf(service)) AddIfNew(service, mount);
       if (IsDisposable(*service)) continue;
       for (const auto& text :
@@ -167,15 +167,14 @@ class DataPlanner {
     }
   }
 
-  void AddChanges(const ServicePtr& service) {
+  void AddChanges(const ServicePtr& service, const std::set<std::string>& image_volumes) {
     if (const ServicePtr stored = store_.Get<pb::Service>(service->id())) {
       const std::vector<MountedCopy> in_use = DataInUse(store_, stored);
       for (const MountedCopy& former : in_use) {
-        Add(*service, VolumeNotice::CHANGED_MOUNT, HiddenFilesWarning(former, *stored, service));
-        if (!HasFiles(former.copy)) continue;
-        const std::string text = ChangeWarning(store_, former, service);
+        const std::string text =
+            HasFiles(former.copy) ? ChangeWarning(store_, former, service) : "";
         Add(*service, VolumeNotice::CHANGED_MOUNT,
-            text.empty() ? ImageChangeWarning(former, *stored, *service) : text);
+            text.empty() ? ImageChangeWarning(former, *stored, service, image_volumes) : text);
       }
       const TaskPtr last = LastTaskOfSlot(store_, stored->id(), 1);
       if (!in_use.empty() || !last || last->status.state != pb::REJECTED) return;
@@ -194,9 +193,15 @@ class DataPlanner {
     }
   }
 
+  // `image_volumes` is empty if the cluster does not have the new image yet.
   static std::string ImageChangeWarning(const MountedCopy& former, const pb::Service& before,
-                                        const pb::Service& after) {
-    if (!former.copy.volume().has_slot() || HaveSameImage(before, after)) return "";
+                                        const ServicePtr& after,
+                                        const std::set<std::string>& image_volumes) {
+    const bool may_be_dropped = image_volumes.empty() ? !HaveSameImage(before, *after)
+                                                      : !image_volumes.contains(former.target);
+    if (!may_be_dropped || !former.copy.volume().has_slot() || !HasFiles(former.copy) ||
+        before.spec().task().container().image() == after->spec().task().container().image())
+      return HiddenFilesWarning(former, before, after);
     return "unless its new image has the VOLUME " + former.target +
            " too, those files stay behind in " + Describe(former.copy);
   }

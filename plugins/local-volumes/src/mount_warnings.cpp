@@ -194,11 +194,13 @@ std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& bef
     return "";
   const bool overlaps = spec.update().order() == pb::UpdateConfig::START_FIRST;
   if (!HasFiles(copy) && !overlaps) return "";
-  return "the VOLUME " + target + " keeps its current files" +
-         (HasFiles(copy) ? "" : " with the order start-first") +
-         ", and they hide the new image's files at that path. To get the image's files, add the "
-         "label swarm.volumes=disposable and restart the service. If the current files are data, "
-         "copy them into a named volume";
+  return "if its new image has the VOLUME " + target +
+         " too, the current files hide that image's files" +
+         (HasFiles(copy) ? "; otherwise they stay behind in " + Describe(copy)
+                         : ", because of the order start-first") +
+         ". If the current files are data, copy them into a named volume. To get the image's "
+         "files, "
+         "add the label swarm.volumes=disposable and restart the service";
 }
 
 std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service) {

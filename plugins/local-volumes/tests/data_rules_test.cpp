@@ -623,11 +623,16 @@ TEST_F(DataRulesTest, APlanSaysThatFilesHideThoseOfANewImage) {
   ReportImageVolume("shop_web", "/www", true);
   EXPECT_EQ(PlanOf({web}), "");
   web.mutable_task()->mutable_container()->set_image("postgres:16");
-  EXPECT_THAT(PlanOf({web}), HasSubstr("the VOLUME /www keeps its current files, and they hide"));
+  EXPECT_THAT(PlanOf({web}),
+              AllOf(HasSubstr("if its new image has the VOLUME /www too, the current"),
+                    HasSubstr("otherwise they stay behind in")));
+  image_volumes_ = {"/srv"};
+  EXPECT_THAT(PlanOf({web}), AllOf(HasSubstr("stay behind in"), Not(HasSubstr("hide"))));
+  image_volumes_.clear();
   ReportImageVolume("shop_web", "/www", false);
   EXPECT_EQ(PlanOf({web}), "");
   web.mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
-  EXPECT_THAT(PlanOf({web}), HasSubstr("keeps its current files with the order start-first"));
+  EXPECT_THAT(PlanOf({web}), HasSubstr("because of the order start-first"));
 }
 
 TEST_F(DataRulesTest, TheVolumeOfARemovedSlotIsKeptForSevenDays) {

@@ -28,11 +28,14 @@ bool NamesImage(const std::string& written, const swarmd::v1::Image& image) {
 
 // Adds the VOLUMEs of the images that the cluster has. For other images, the leader learns the
 // VOLUMEs from the first task that runs the image.
-void AddImageVolumes(Invocation& run, DataPlanRequest* request) {
-  const auto mounts = [](const auto& service) {
-    return !service.spec().task().container().mounts().empty();
+void AddImageVolumes(Invocation& run, const Plan& plan, DataPlanRequest* request) {
+  const auto may_have_data = [](const ServiceStep& step) {
+    const pb::ContainerSpec& container = step.spec.task().container();
+    return !container.mounts().empty() ||
+           (step.stored != nullptr &&
+            step.stored->spec().task().container().image() != container.image());
   };
-  if (std::ranges::none_of(request->services(), mounts)) return;
+  if (std::ranges::none_of(plan.services, may_have_data)) return;
   const auto listed = ListImages(run);
   if (!listed.ok()) return;
   for (const swarmd::v1::Image& image : listed->images()) {
@@ -67,7 +70,7 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   for (const pb::Service* orphan : plan->orphans) {
     if (plan->prune) request.add_removed(NameOf(*orphan));
   }
-  AddImageVolumes(run, &request);
+  AddImageVolumes(run, *plan, &request);
   const auto answer = run.client.CallService<DataPlan>(LocalVolumesMethod("GetDataPlan"), request);
   if (IsUnanswered(answer.status())) return answer.status();
   if (!answer.ok()) {
