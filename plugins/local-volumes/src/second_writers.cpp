@@ -201,6 +201,18 @@ bool MayBeCreating(const Reader& store, const Ties& ties, const Task& task,
   return is_young && !has_run;
 }
 
+// Returns whether `next` takes over the slot of `old`. The tasks' ages do not tell that if the old
+// version keeps crashing, because each restart is younger than `next`, even before it starts.
+bool Replaces(const Reader& store, const Task& next, const Task& old) {
+  const TaskPtr predecessor = slots::PredecessorOf(next, store);
+  if (predecessor && predecessor->id == old.id && old.created_at <= next.created_at) return true;
+  const ServicePtr service = store.Get<pb::Service>(next.service_id);
+  return service && service->spec().has_replicated() && old.service_id == next.service_id &&
+         old.slot == next.slot && IsWanted(old) && !slots::IsStandby(old) &&
+         !slots::IsStandby(next) && next.spec_version == service->spec_version().index() &&
+         old.spec_version != next.spec_version;
+}
+
 bool IsOnShare(const Ties& ties, const VolumeMount& mount) {
   if (!mount.folder) return !mount.binds_to_node;
   const NodeProbes& probes = ties.ProbesOf(mount.name);
@@ -421,10 +433,9 @@ bool WaitsForWriter(const Task& task) {
 
 Status EndAwaitedPredecessor(Transaction& tx, const std::string& task_id) {
   const TaskPtr task = tx.GetTask(task_id);
-  const TaskPtr old = task && WaitsForWriter(*task) ? slots::PredecessorOf(*task, tx) : nullptr;
-  if (!old || reasons::DataWaitOf(task->status.err).value().writer_id != old->id ||
-      task->created_at < old->created_at || IsOnUnreachableNode(tx, *old))
-    return Status::Ok();
+  if (!task || !WaitsForWriter(*task)) return Status::Ok();
+  const TaskPtr old = tx.GetTask(reasons::DataWaitOf(task->status.err).value().writer_id);
+  if (!old || !Replaces(tx, *task, *old) || IsOnUnreachableNode(tx, *old)) return Status::Ok();
   auto stopped = std::make_shared<Task>(*old);
   stopped->desired_state = pb::SHUTDOWN;
   return tx.UpdateTask(std::move(stopped));

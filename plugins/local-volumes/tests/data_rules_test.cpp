@@ -584,6 +584,31 @@ TEST_F(DataRulesTest, AnUnwrittenVolumeIsLeftOnlyAfterItsTaskHasEnded) {
   EXPECT_THAT(NextPlace("cache").reason, HasSubstr("swarm.volumes=disposable"));
 }
 
+TEST(SecondWritersTest, ATaskOfTheCurrentVersionEndsARestartOfTheOldVersion) {
+  fakes::World world;
+  world.AddService("web", 1);
+  const std::uint64_t current = world.Service("web")->spec_version().index();
+  for (const char* id : {"waiting", "restart"}) {
+    world.sim().RunFor(std::chrono::seconds(1));
+    world.AddTask(id, "web", [current](Task& task) {
+      task.slot = 1;
+      task.spec_version = current;
+      task.desired_state = pb::READY;
+      task.status.state = pb::READY;
+    });
+  }
+  world.EditTask("waiting", [&world](Task& task) {
+    task.status.err = WrittenByText("data", *world.GetTask("restart"));
+  });
+  const auto ends_restart = [&world] {
+    world.Write([](Transaction& tx) { return EndAwaitedPredecessor(tx, "waiting"); });
+    return world.GetTask("restart")->desired_state == pb::SHUTDOWN;
+  };
+  EXPECT_FALSE(ends_restart());
+  world.EditTask("restart", [current](Task& task) { task.spec_version = current + 1; });
+  EXPECT_TRUE(ends_restart());
+}
+
 TEST_F(DataRulesTest, AnEmptyVolumeOnAFailedNodeIsLeftOnlyIfItsTaskRanLongEnough) {
   AddOnN1("cache", {});
   ReportImageVolume("cache", "/data", false);
