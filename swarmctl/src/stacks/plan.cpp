@@ -56,6 +56,23 @@ bool StartsTasks(const ServiceStep& step) {
   return step.action == Action::kUpdate ? step.replaces_tasks : step.action != Action::kNone;
 }
 
+// Leaves the number of replicas to the autoscaler if the files give none, and keeps a number that
+// they give at or above the autoscaler's minimum. 0 replicas turn the service off.
+void KeepAutoscaledReplicas(const convert::StackService& service, ServiceStep* step) {
+  const auto limit = [&labels = step->spec.annotations().labels()](const char* name) {
+    const auto label = labels.find(name);
+    return ParseUint(label == labels.end() ? std::string_view() : label->second, 10, 63);
+  };
+  const auto least = limit("swarm.autoscale.min");
+  const auto most = limit("swarm.autoscale.max");
+  std::uint64_t replicas = step->spec.replicated().replicas();
+  if (!least.ok() || !most.ok() || replicas == 0) return;
+  if (step->stored != nullptr && step->stored->spec().has_replicated() &&
+      !service.key_places.contains("deploy.replicas") && !service.key_places.contains("scale"))
+    replicas = std::min(step->stored->spec().replicated().replicas(), *most);
+  step->spec.mutable_replicated()->set_replicas(std::max(replicas, *least));
+}
+
 // The values of convert::kPreStartLabel, a counter that is raised to rerun a service's `pre_start`
 // steps. Keyed by that service's key in the Compose file.
 using PreStartRuns = std::map<std::string, std::uint64_t>;
@@ -286,6 +303,7 @@ class Planner {
       }
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
       Link(service.pre_start_of.empty() ? key : service.pre_start_of, &step);
+      KeepAutoscaledReplicas(service, &step);
       step.renews_image = HasNewImage(service, step);
       ChooseAction(stack_.name, names_, &step, &plan_);
       if (!service.has_deploy && OnlyAddsStartLabel(step)) {

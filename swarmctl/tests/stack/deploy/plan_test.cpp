@@ -421,6 +421,23 @@ TEST_F(PlanTest, AMigrationRunsAgainIfItsDependantHasANewerImage) {
                           HasSubstr("without running its migration")));
 }
 
+TEST_F(PlanTest, AnAutoscaledServiceKeepsItsReplicasUnlessTheFileGivesThem) {
+  const auto file = [](const std::string& keys) {
+    return Web("deploy: {labels: {swarm.autoscale.min: '3', swarm.autoscale.max: '6'}, " + keys +
+               "}");
+  };
+  const auto replicas = [&](const std::string& keys) {
+    return PlanFor(file(keys)).services.at(0).spec.replicated().replicas();
+  };
+  Store(file("replicas: 5"));
+  EXPECT_EQ(replicas(""), 5U);
+  EXPECT_EQ(replicas("replicas: 4"), 4U);
+  EXPECT_EQ(replicas("replicas: 1"), 3U);
+  EXPECT_EQ(replicas("replicas: 0"), 0U);
+  Store(file("replicas: 0"));
+  EXPECT_EQ(replicas(""), 3U);
+}
+
 TEST_F(PlanTest, AMigrationWithFilesRunsAgainForANewDependant) {
   const auto file = [](const std::string& mounts, const std::string& image) {
     return "services: {migrate: {image: i, volumes: [" + mounts + "]}, web: {image: " + image +
