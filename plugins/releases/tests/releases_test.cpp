@@ -306,6 +306,29 @@ TEST_F(RecorderTest, OnlyARepeatedRollbackReusesItsReleaseNumber) {
   EXPECT_EQ(Begin({"a"}, 1).number(), 4U);
 }
 
+TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
+  const auto release_with = [](const std::string& volume) {
+    Release release;
+    release.set_stack("s");
+    pb::ServiceSpec& spec = *(*release.mutable_services())["s_db"].mutable_spec();
+    spec.mutable_annotations()->set_name("s_db");
+    pb::Mount& mount = *spec.mutable_task()->mutable_container()->add_mounts();
+    mount.set_type(pb::Mount::VOLUME);
+    mount.set_source(volume);
+    return release;
+  };
+  const Release target = release_with("old");
+  const Release failed = release_with("new");
+  rollout::Services stored;
+  *stored.Add()->mutable_spec() = failed.services().at("s_db").spec();
+  EXPECT_THAT(rollout::PlanRollback(target, {stored}).value().warnings,
+              ElementsAre(testing::HasSubstr("`swarmctl volume copy old new --replace --stop`")));
+  EXPECT_THAT(rollout::RollbackSummary(target, &failed, true),
+              testing::EndsWith("; s_db mounts its earlier data again"));
+  EXPECT_THAT(rollout::RollbackSummary(target, &target, true),
+              testing::HasSubstr("no volume was changed"));
+}
+
 TEST(SpecsTest, AOneOffJobBelongsToNoStack) {
   pb::ServiceSpec job;
   job.mutable_replicated_job();

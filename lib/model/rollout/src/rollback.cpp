@@ -68,6 +68,32 @@ bool WriteSameData(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   });
 }
 
+// Describes each path at which `then` writes to other data than `now` does. An automatic rollback
+// has no data plan, and the next deployment would return to files that are outdated by then.
+std::vector<std::string> ReturningMounts(const pb::ServiceSpec& now, const pb::ServiceSpec& then) {
+  const auto holds_data = [](const pb::Mount& mount) {
+    return !mount.readonly() && !mount.source().empty();
+  };
+  std::vector<std::string> out;
+  const auto& earlier = then.task().container().mounts();
+  for (const pb::Mount& from : now.task().container().mounts()) {
+    const auto to = std::ranges::find(earlier, from.target(), &pb::Mount::target);
+    if (to == earlier.end() || !holds_data(from) || !holds_data(*to) ||
+        to->source() == from.source())
+      continue;
+    out.push_back(absl::StrCat("service ", now.annotations().name(), ": ", from.target(),
+                               " returns from ", from.source(), " to ", to->source(), ", so ",
+                               from.source(), " will lack later writes"));
+    if (from.type() == pb::Mount::VOLUME) {
+      absl::StrAppend(&out.back(),
+                      "; before you deploy that volume again, you can replace its files with "
+                      "`swarmctl volume copy ",
+                      to->source(), " ", from.source(), " --replace --stop`");
+    }
+  }
+  return out;
+}
+
 // A rollback moves no data, so folders keep their present node. After a restore, the project's
 // folders may be on another node than before. The service's label for each mounted folder has the
 // value NODE:/PATH.
@@ -208,6 +234,10 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
         step.spec.has_replicated() && step.spec.replicated().replicas() == 0)
       plan.warnings.push_back(
           absl::StrCat("service ", name, " stops, because it has 0 replicas in ", title));
+    if (step.stored != nullptr) {
+      for (std::string& text : ReturningMounts(step.stored->spec(), step.spec))
+        plan.warnings.push_back(std::move(text));
+    }
     ChooseAction(target.stack(), facts.names, &step, &plan);
     AddHiddenChanges(*service, facts.newest, &step);
   }
@@ -219,18 +249,21 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
 }
 
 std::string RollbackSummary(const Release& target, const Release* undone, bool waited) {
-  std::string migrations;
+  std::string remarks;
   for (const auto& [name, service] :
        ServicesIn(undone != nullptr ? *undone : Release::default_instance())) {
+    const auto then = target.services().find(name);
+    if (!RanOnce(*service) && then != target.services().end() &&
+        !ReturningMounts(service->spec(), then->second.spec()).empty())
+      absl::StrAppend(&remarks, "; ", name, " mounts its earlier data again");
     if (!service->changed() || !RanOnce(*service)) continue;
     absl::StrAppend(
-        &migrations, "; ", name, " of release ", undone->number(),
+        &remarks, "; ", name, " of release ", undone->number(),
         service->completed() ? " has run, and is not undone" : " was started, and is not undone");
   }
   return absl::StrCat(
       "stack ", target.stack(), waited ? " runs" : " returns to", " release ", target.number(),
-      migrations.empty() ? "; no volume was changed, and no migration was run or undone"
-                         : migrations);
+      remarks.empty() ? "; no volume was changed, and no migration was run or undone" : remarks);
 }
 
 }  // namespace swarm::rollout
