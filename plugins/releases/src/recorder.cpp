@@ -219,8 +219,12 @@ bool Recorder::IsRepeated(const api::BeginReleaseRequest& request, const std::st
 api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& request,
                                           const std::string& user, WallTime now, bool is_retry) {
   api::BeginReleaseResponse out;
+  // A rollback that writes nothing needs its own release too, if its success would otherwise become
+  // the outcome of the release that it undoes.
+  const bool undoes = request.target() != 0 && request.target() != newest_.target() &&
+                      request.target() != newest_.number() && newest_.state() != Release::CONVERGED;
   out.set_created(!request.to_write().empty() || !request.to_remove().empty() ||
-                  newest_.incomplete() || awaits_writes());
+                  newest_.incomplete() || awaits_writes() || undoes);
   if (out.created()) {
     if (!IsRepeated(request, user)) {
       StartRelease(request.target() != 0 ? Release::ROLLBACK : Release::DEPLOY, user, now,

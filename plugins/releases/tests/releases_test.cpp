@@ -293,6 +293,18 @@ TEST_F(RecorderTest, AnAnnouncedWriteCountsIfItsAuthorIsLost) {
   EXPECT_THAT(After(3s), ElementsAre("UPDATE CONVERGED", "DEPLOY CONVERGED"));
 }
 
+TEST_F(RecorderTest, ARollbackWithoutWritesLeavesTheFailedReleaseFailed) {
+  Begin({"migrate"});
+  Write("migrate", "1");
+  After(5s);
+  Begin({"migrate"});
+  Write("migrate", "2", State::kFailing);
+  Fail(2);
+  EXPECT_EQ(Begin({}, 1).number(), 3U);
+  EXPECT_EQ(Begin({}, 1).number(), 3U) << "the request was repeated";
+  EXPECT_THAT(After(0s), ElementsAre("DEPLOY CONVERGED", "DEPLOY FAILED", "ROLLBACK DEPLOYING"));
+}
+
 TEST_F(RecorderTest, OnlyARepeatedRollbackReusesItsReleaseNumber) {
   const std::uint64_t first = Begin({"a"}).number();
   EXPECT_EQ(Begin({"a"}).number(), first + 1);
