@@ -171,6 +171,8 @@ class DataPlanner {
     if (const ServicePtr stored = store_.Get<pb::Service>(service->id())) {
       const std::vector<MountedCopy> in_use = DataInUse(store_, stored);
       for (const MountedCopy& former : in_use) {
+        Add(*service, VolumeNotice::CHANGED_MOUNT,
+            DatabaseFolderWarning(former, *stored, *service));
         const std::string text =
             HasFiles(former.copy) ? ChangeWarning(store_, former, service) : "";
         Add(*service, VolumeNotice::CHANGED_MOUNT,
@@ -191,6 +193,21 @@ class DataPlanner {
             "it had files in " + Describe(copy) + ", which it no longer mounts");
       }
     }
+  }
+
+  static std::string DatabaseFolderWarning(const MountedCopy& former, const pb::Service& before,
+                                           const pb::Service& after) {
+    const auto folder_of = [&former](const pb::Service& service) -> std::string {
+      const volumes::Writer writer({}, service.spec().task().container(), false);
+      // Without PGDATA, the database is usually in the root of its mount.
+      const bool is_root =
+          writer.database_folder.empty() || writer.database_folder == former.target + "/";
+      return is_root ? "/" : writer.database_folder;
+    };
+    if (!ProbeOf(former.copy).database() || folder_of(before) == folder_of(after)) return "";
+    return "PGDATA changes, so the server may start with an empty database: the current database "
+           "stays in its old folder in " +
+           Describe(former.copy) + ". Move its files first, or keep the previous PGDATA";
   }
 
   // `image_volumes` is empty if the cluster does not have the new image yet.

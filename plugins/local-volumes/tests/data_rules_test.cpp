@@ -503,6 +503,18 @@ TEST_F(DataRulesTest, APlanWarnsOfDataThatIsNoLongerMounted) {
   EXPECT_EQ(PlanOf({db}), "");
 }
 
+TEST_F(DataRulesTest, APlanWarnsIfPgdataNamesAnotherFolder) {
+  pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
+  Deploy(db);
+  FolderProbe probe = Probe("a");
+  probe.set_database(true);
+  Report("n1", {Probed("data", probe)});
+  db.mutable_task()->mutable_container()->add_env("PGDATA=/db/files");
+  EXPECT_EQ(PlanOf({db}), "");
+  db.mutable_task()->mutable_container()->set_env(0, "PGDATA=/db/files/pgdata");
+  EXPECT_THAT(PlanOf({db}), HasSubstr("CHANGED_MOUNT PGDATA changes"));
+}
+
 TEST_F(DataRulesTest, APlanSeesSubpathsAndOptions) {
   pb::ServiceSpec db = SpecInStack("shop_db", {"data", "data"});
   const auto second = [](pb::ServiceSpec& spec) {
