@@ -123,7 +123,8 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
   if (mount == mounts.end()) {
     if (!copy.volume().has_slot()) return target + " is no longer mounted: " + stays;
     return target + " starts empty: " + stays + "; to keep using them, run " +
-           CopyCommand(store, copy, NewNameBeside(copy)) + " and mount the volume NEW there";
+           CopyCommand(store, copy, NewNameBeside(copy)) +
+           " with a name of your choice for NEW, and mount that volume there in the Compose file";
   }
   const std::string changes = target + " changes to " + volumes::DescribeData(mount->name);
   if (mount->folder || !mount->binds_to_node) {
