@@ -503,6 +503,18 @@ TEST_F(DataRulesTest, APlanWarnsOfDataThatIsNoLongerMounted) {
   EXPECT_EQ(PlanOf({db}), "");
 }
 
+TEST_F(DataRulesTest, APlanWarnsIfPgdataNamesAnotherFolder) {
+  pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
+  Deploy(db);
+  FolderProbe probe = Probe("a");
+  probe.set_database(true);
+  Report("n1", {Probed("data", probe)});
+  db.mutable_task()->mutable_container()->add_env("PGDATA=/db/files");
+  EXPECT_EQ(PlanOf({db}), "");
+  db.mutable_task()->mutable_container()->set_env(0, "PGDATA=/db/files/pgdata");
+  EXPECT_THAT(PlanOf({db}), HasSubstr("CHANGED_MOUNT PGDATA changes"));
+}
+
 TEST_F(DataRulesTest, APlanSeesSubpathsAndOptions) {
   pb::ServiceSpec db = SpecInStack("shop_db", {"data", "data"});
   const auto second = [](pb::ServiceSpec& spec) {
@@ -584,6 +596,31 @@ TEST_F(DataRulesTest, AnUnwrittenVolumeIsLeftOnlyAfterItsTaskHasEnded) {
   EXPECT_THAT(NextPlace("cache").reason, HasSubstr("swarm.volumes=disposable"));
 }
 
+TEST(SecondWritersTest, ATaskOfTheCurrentVersionEndsARestartOfTheOldVersion) {
+  fakes::World world;
+  world.AddService("web", 1);
+  const std::uint64_t current = world.Service("web")->spec_version().index();
+  for (const char* id : {"waiting", "restart"}) {
+    world.sim().RunFor(std::chrono::seconds(1));
+    world.AddTask(id, "web", [current](Task& task) {
+      task.slot = 1;
+      task.spec_version = current;
+      task.desired_state = pb::READY;
+      task.status.state = pb::READY;
+    });
+  }
+  world.EditTask("waiting", [&world](Task& task) {
+    task.status.err = WrittenByText("data", *world.GetTask("restart"));
+  });
+  const auto ends_restart = [&world] {
+    world.Write([](Transaction& tx) { return EndAwaitedPredecessor(tx, "waiting"); });
+    return world.GetTask("restart")->desired_state == pb::SHUTDOWN;
+  };
+  EXPECT_FALSE(ends_restart());
+  world.EditTask("restart", [current](Task& task) { task.spec_version = current + 1; });
+  EXPECT_TRUE(ends_restart());
+}
+
 TEST_F(DataRulesTest, AnEmptyVolumeOnAFailedNodeIsLeftOnlyIfItsTaskRanLongEnough) {
   AddOnN1("cache", {});
   ReportImageVolume("cache", "/data", false);
@@ -623,11 +660,16 @@ TEST_F(DataRulesTest, APlanSaysThatFilesHideThoseOfANewImage) {
   ReportImageVolume("shop_web", "/www", true);
   EXPECT_EQ(PlanOf({web}), "");
   web.mutable_task()->mutable_container()->set_image("postgres:16");
-  EXPECT_THAT(PlanOf({web}), HasSubstr("the VOLUME /www keeps its current files, and they hide"));
+  EXPECT_THAT(PlanOf({web}),
+              AllOf(HasSubstr("if its new image has the VOLUME /www too, the current"),
+                    HasSubstr("otherwise they stay behind in")));
+  image_volumes_ = {"/srv"};
+  EXPECT_THAT(PlanOf({web}), AllOf(HasSubstr("stay behind in"), Not(HasSubstr("hide"))));
+  image_volumes_.clear();
   ReportImageVolume("shop_web", "/www", false);
   EXPECT_EQ(PlanOf({web}), "");
   web.mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
-  EXPECT_THAT(PlanOf({web}), HasSubstr("keeps its current files with the order start-first"));
+  EXPECT_THAT(PlanOf({web}), HasSubstr("because of the order start-first"));
 }
 
 TEST_F(DataRulesTest, TheVolumeOfARemovedSlotIsKeptForSevenDays) {

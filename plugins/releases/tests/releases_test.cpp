@@ -293,6 +293,18 @@ TEST_F(RecorderTest, AnAnnouncedWriteCountsIfItsAuthorIsLost) {
   EXPECT_THAT(After(3s), ElementsAre("UPDATE CONVERGED", "DEPLOY CONVERGED"));
 }
 
+TEST_F(RecorderTest, ARollbackWithoutWritesLeavesTheFailedReleaseFailed) {
+  Begin({"migrate"});
+  Write("migrate", "1");
+  After(5s);
+  Begin({"migrate"});
+  Write("migrate", "2", State::kFailing);
+  Fail(2);
+  EXPECT_EQ(Begin({}, 1).number(), 3U);
+  EXPECT_EQ(Begin({}, 1).number(), 3U) << "the request was repeated";
+  EXPECT_THAT(After(0s), ElementsAre("DEPLOY CONVERGED", "DEPLOY FAILED", "ROLLBACK DEPLOYING"));
+}
+
 TEST_F(RecorderTest, OnlyARepeatedRollbackReusesItsReleaseNumber) {
   const std::uint64_t first = Begin({"a"}).number();
   EXPECT_EQ(Begin({"a"}).number(), first + 1);
@@ -304,6 +316,29 @@ TEST_F(RecorderTest, OnlyARepeatedRollbackReusesItsReleaseNumber) {
   NewLeader();
   EXPECT_EQ(Begin({"a"}, 2).number(), 3U);
   EXPECT_EQ(Begin({"a"}, 1).number(), 4U);
+}
+
+TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
+  const auto release_with = [](const std::string& volume) {
+    Release release;
+    release.set_stack("s");
+    pb::ServiceSpec& spec = *(*release.mutable_services())["s_db"].mutable_spec();
+    spec.mutable_annotations()->set_name("s_db");
+    pb::Mount& mount = *spec.mutable_task()->mutable_container()->add_mounts();
+    mount.set_type(pb::Mount::VOLUME);
+    mount.set_source(volume);
+    return release;
+  };
+  const Release target = release_with("old");
+  const Release failed = release_with("new");
+  rollout::Services stored;
+  *stored.Add()->mutable_spec() = failed.services().at("s_db").spec();
+  EXPECT_THAT(rollout::PlanRollback(target, {stored}).value().warnings,
+              ElementsAre(testing::HasSubstr("`swarmctl volume copy old new --replace --stop`")));
+  EXPECT_THAT(rollout::RollbackSummary(target, &failed, true),
+              testing::EndsWith("; s_db mounts its earlier data again"));
+  EXPECT_THAT(rollout::RollbackSummary(target, &target, true),
+              testing::HasSubstr("no volume was changed"));
 }
 
 TEST(SpecsTest, AOneOffJobBelongsToNoStack) {

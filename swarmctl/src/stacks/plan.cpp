@@ -14,6 +14,7 @@
 #include "reasons/readiness.h"
 #include "registry/reference.h"
 #include "rollout/plan_text.h"
+#include "rollout/tags.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "service/warnings.h"
@@ -47,8 +48,29 @@ bool HaveSameImage(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   return a.task().container().image() == b.task().container().image();
 }
 
+bool IsCreated(const ServiceStep& step) {
+  return step.action == Action::kCreate || step.action == Action::kReplace;
+}
+
 bool StartsTasks(const ServiceStep& step) {
   return step.action == Action::kUpdate ? step.replaces_tasks : step.action != Action::kNone;
+}
+
+// Leaves the number of replicas to the autoscaler if the files give none, and keeps a number that
+// they give at or above the autoscaler's minimum. 0 replicas turn the service off.
+void KeepAutoscaledReplicas(const convert::StackService& service, ServiceStep* step) {
+  const auto limit = [&labels = step->spec.annotations().labels()](const char* name) {
+    const auto label = labels.find(name);
+    return ParseUint(label == labels.end() ? std::string_view() : label->second, 10, 63);
+  };
+  const auto least = limit("swarm.autoscale.min");
+  const auto most = limit("swarm.autoscale.max");
+  std::uint64_t replicas = step->spec.replicated().replicas();
+  if (!least.ok() || !most.ok() || replicas == 0) return;
+  if (step->stored != nullptr && step->stored->spec().has_replicated() &&
+      !service.key_places.contains("deploy.replicas") && !service.key_places.contains("scale"))
+    replicas = std::min(step->stored->spec().replicated().replicas(), *most);
+  step->spec.mutable_replicated()->set_replicas(std::max(replicas, *least));
 }
 
 // The values of convert::kPreStartLabel, a counter that is raised to rerun a service's `pre_start`
@@ -96,7 +118,7 @@ class Planner {
     WarnOfVolumes();
     PlanServices();
     RepeatMigrations();
-    RenewImagesOfMigrations();
+    AskForNewestImages();
     PlanPorts(state_.services.services(), &plan_);
     AddEffects();
     const std::set<std::string> used = PayloadsUsedAfterwards();
@@ -281,6 +303,7 @@ class Planner {
       }
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
       Link(service.pre_start_of.empty() ? key : service.pre_start_of, &step);
+      KeepAutoscaledReplicas(service, &step);
       step.renews_image = HasNewImage(service, step);
       ChooseAction(stack_.name, names_, &step, &plan_);
       if (!service.has_deploy && OnlyAddsStartLabel(step)) {
@@ -288,11 +311,7 @@ class Planner {
         step.changes.clear();
         step.description.clear();
       }
-      if (KeepsItsImage(step) && state_.moved_tags.contains(step.stored->id()))
-        Warn("service " + step.name(),
-             "its tag now points to another image, but the service keeps its current image; "
-             "`swarmctl service restart " +
-                 step.name() + "` gives it the new image");
+      WarnOfImage(step);
       if (step.action == Action::kNone) HandleUnchangedService(&step);
       WarnOfService(step, ReportObstacle(service, step));
     }
@@ -333,6 +352,40 @@ class Planner {
     return false;
   }
 
+  // `service restart` and image updates run no migration, so they do not suit a service with one.
+  void WarnOfImage(const ServiceStep& step) {
+    const bool has_migration = std::ranges::any_of(step.needs, [&](const ServiceStep::Need& need) {
+      const pb::ServiceSpec& job = plan_.services[need.step].spec;
+      return need.waits && jobs::RunsOnce(job) && rollout::HaveSameTag(job, step.spec);
+    });
+    if (KeepsItsImage(step) && state_.moved_tags.contains(step.stored->id())) {
+      Warn("service " + step.name(),
+           "its tag now points to another image, but the service keeps its current image; " +
+               (has_migration
+                    ? "to migrate and update it, give it `pull_policy: always`, or update all "
+                      "images with `swarmctl stack deploy " +
+                          stack_.name + " --resolve-image always`"
+                    : "`swarmctl service restart " + step.name() + "` gives it the new image"));
+    }
+    const auto& labels = step.spec.annotations().labels();
+    const auto updates = labels.find("swarm.image-updates");
+    if (has_migration && !IsJob(step.spec) && updates != labels.end() && updates->second != "false")
+      Warn("service " + step.name(),
+           "the label swarm.image-updates gives it new images without running its migration; "
+           "remove the label, and deploy with `pull_policy: always` instead");
+  }
+
+  // Returns whether the service runs a newer image of the job's tag than the job last ran, as after
+  // `service restart` or an image update.
+  bool IsAheadOf(const ServiceStep& step, const ServiceStep& job) const {
+    const auto own = state_.digests.find(step.stored == nullptr ? "" : step.stored->id());
+    const auto jobs_own = state_.digests.find(job.stored->id());
+    return state_.pins_tags && own != state_.digests.end() && jobs_own != state_.digests.end() &&
+           !IsJob(step.spec) && registry::IsMovableTag(job.spec.task().container().image()) &&
+           rollout::HaveSameTag(step.stored->spec(), job.spec) &&
+           state_.first_releases.at(own->second) > state_.first_releases.at(jobs_own->second);
+  }
+
   // Returns whether the service keeps its current image, whatever its tag refers to now.
   bool KeepsItsImage(const ServiceStep& step) const {
     if (step.stored == nullptr || IsJob(step.spec)) return false;
@@ -341,7 +394,7 @@ class Planner {
             HaveSameImage(step.spec, step.stored->spec()));
   }
 
-  // Reruns the migrations of changed services: the one-time jobs that they wait for in
+  // Reruns the migrations of changed or newer services: the one-time jobs that they wait for in
   // `depends_on`. A job with a bind mount is rerun because its files on the node may have changed
   // unnoticed, and Compose runs the job each time.
   void RepeatMigrations() {
@@ -349,35 +402,49 @@ class Planner {
     // A service comes after its dependencies, so going backwards also covers a chain of jobs.
     for (auto step = plan_.services.rbegin(); step != plan_.services.rend(); ++step) {
       const bool keeps_tasks = step->action == Action::kUpdate && !step->replaces_tasks;
-      if (step->action == Action::kNone || step->action == Action::kRerun || keeps_tasks) continue;
+      const bool changes =
+          step->action != Action::kNone && step->action != Action::kRerun && !keeps_tasks;
       for (const ServiceStep::Need& need : step->needs) {
         ServiceStep& job = plan_.services[need.step];
-        if (need.waits && job.action == Action::kNone && jobs::RunsOnce(job.spec) &&
-            ((state_.moved_tags.contains(job.stored->id()) && !KeepsItsImage(*step)) ||
-             (step->renews_image && HaveSameImage(step->spec, job.spec)) ||
-             std::ranges::any_of(job.spec.task().container().mounts(), is_bind)))
-          job.action = Action::kRepeat;
+        if (!need.waits || job.action != Action::kNone || !jobs::RunsOnce(job.spec)) continue;
+        const bool may_have_new_files =
+            (state_.moved_tags.contains(job.stored->id()) && !KeepsItsImage(*step)) ||
+            (step->renews_image && HaveSameImage(step->spec, job.spec)) ||
+            std::ranges::any_of(job.spec.task().container().mounts(), is_bind);
+        if ((changes && may_have_new_files) || IsAheadOf(*step, job)) job.action = Action::kRepeat;
       }
     }
   }
 
-  // If a migration job and a service have the same tag, the leader lets the job keep its pinned
-  // digest. So set the job's `renews_image` when that service gets a new image.
-  void RenewImagesOfMigrations() {
-    for (ServiceStep& job : plan_.services) {
-      const auto gets_new_image = [&](const ServiceStep& step) {
-        return step.stored != nullptr && !IsJob(step.spec) && HaveSameImage(step.spec, job.spec) &&
-               !KeepsItsImage(step);
+  // The leader gives a job or a new service the image that the stack already runs under its tag,
+  // unless its update is forced. So force the update if the user asks for the newest image, or if
+  // this release gives the newest image to another service, which may be written later.
+  void AskForNewestImages() {
+    // Go backwards, so that a new service is decided before its migrations.
+    for (std::size_t i = plan_.services.size(); i-- > 0 && state_.pins_tags;) {
+      ServiceStep& step = plan_.services[i];
+      const convert::StackService& service = stack_.services[i].second;
+      const auto may_run_older_image = [&](const pb::Service& other) {
+        const auto digest = state_.digests.find(other.id());
+        return IsServiceOf(stack_.name, other) && !IsJob(other.spec()) &&
+               rollout::HaveSameTag(other.spec(), step.spec) &&
+               (digest == state_.digests.end() || digest->second != service.newest_digest);
       };
-      const bool runs_again = job.action == Action::kUpdate || job.action == Action::kRepeat ||
-                              job.action == Action::kRerun;
-      if (!state_.pins_tags || !runs_again || !jobs::RunsOnce(job.spec) ||
-          !HaveSameImage(job.spec, job.stored->spec()) ||
-          !registry::IsMovableTag(job.spec.task().container().image()) ||
-          std::ranges::none_of(plan_.services, gets_new_image))
+      const auto gets_new_image = [&](const ServiceStep& other) {
+        return !IsJob(other.spec) && rollout::HaveSameTag(other.spec, step.spec) &&
+               (IsCreated(other) ? other.spec.task().force_update() > 0 : !KeepsItsImage(other));
+      };
+      const bool runs = IsCreated(step) || (IsJob(step.spec) && step.action != Action::kNone);
+      if (!runs || jobs::RunsOnlyOnSchedule(step.spec) ||
+          !registry::IsMovableTag(step.spec.task().container().image()) ||
+          std::ranges::none_of(state_.services.services(), may_run_older_image) ||
+          (!service.always_pulls && std::ranges::none_of(plan_.services, gets_new_image)))
         continue;
-      job.renews_image = true;
-      ChooseAction(stack_.name, names_, &job, &plan_);
+      if (IsCreated(step)) {
+        step.spec.mutable_task()->set_force_update(1);
+      } else if (!std::exchange(step.renews_image, true)) {
+        ChooseAction(stack_.name, names_, &step, &plan_);
+      }
     }
   }
 

@@ -383,6 +383,61 @@ TEST_F(PlanTest, ReportsPortsThatCloseOrAreBrieflyUnavailable) {
               IsEmpty());
 }
 
+TEST_F(PlanTest, AJobOrANewServiceIsForcedOnlyIfTheNewestImageIsWanted) {
+  state_.pins_tags = true;
+  const auto forced = [this](const std::string& worker) {
+    const Plan plan = PlanFor(
+        "services: {web: {image: i}, migrate: {image: i}, worker: {image: i, depends_on: "
+        "{migrate: {condition: service_completed_successfully}}, " +
+        worker + "}}");
+    std::vector<std::string> out;
+    for (const ServiceStep& step : plan.services) {
+      if (step.spec.task().force_update() > 0) out.push_back(step.key);
+    }
+    return out;
+  };
+  EXPECT_THAT(forced("pull_policy: always"), IsEmpty()) << "a new stack has no older image";
+  Store(Web(""));
+  EXPECT_THAT(forced(""), IsEmpty());
+  EXPECT_THAT(forced("pull_policy: always"), ElementsAre("migrate", "worker"));
+}
+
+TEST_F(PlanTest, AMigrationRunsAgainIfItsDependantHasANewerImage) {
+  const auto file = [](const std::string& keys) {
+    return "services: {migrate: {image: i}, web: {image: i, depends_on: {migrate: {condition: "
+           "service_completed_successfully}}, " +
+           keys + "}}";
+  };
+  state_.pins_tags = true;
+  state_.first_releases = {{"v1", 1}, {"v2", 2}};
+  Store(file(""));
+  state_.digests = {{"s_migrate", "v1"}, {"s_web", "v2"}};
+  EXPECT_EQ(PlanFor(file("")).services.at(0).action, Action::kRepeat);
+  state_.digests = {{"s_migrate", "v2"}, {"s_web", "v1"}};
+  state_.moved_tags = {"s_web"};
+  EXPECT_EQ(PlanFor(file("")).services.at(0).action, Action::kNone) << "web was rolled back";
+  EXPECT_THAT(PlanFor(file("deploy: {labels: {swarm.image-updates: 'true'}}")).warnings,
+              ElementsAre(HasSubstr("`swarmctl stack deploy s --resolve-image always`"),
+                          HasSubstr("without running its migration")));
+}
+
+TEST_F(PlanTest, AnAutoscaledServiceKeepsItsReplicasUnlessTheFileGivesThem) {
+  const auto file = [](const std::string& keys) {
+    return Web("deploy: {labels: {swarm.autoscale.min: '3', swarm.autoscale.max: '6'}, " + keys +
+               "}");
+  };
+  const auto replicas = [&](const std::string& keys) {
+    return PlanFor(file(keys)).services.at(0).spec.replicated().replicas();
+  };
+  Store(file("replicas: 5"));
+  EXPECT_EQ(replicas(""), 5U);
+  EXPECT_EQ(replicas("replicas: 4"), 4U);
+  EXPECT_EQ(replicas("replicas: 1"), 3U);
+  EXPECT_EQ(replicas("replicas: 0"), 0U);
+  Store(file("replicas: 0"));
+  EXPECT_EQ(replicas(""), 3U);
+}
+
 TEST_F(PlanTest, AMigrationWithFilesRunsAgainForANewDependant) {
   const auto file = [](const std::string& mounts, const std::string& image) {
     return "services: {migrate: {image: i, volumes: [" + mounts + "]}, web: {image: " + image +
