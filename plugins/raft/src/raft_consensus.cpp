@@ -137,15 +137,19 @@ void RaftConsensus::CompareLogs(const Result<LogIdentity>& there, const SharedDo
 
 // A member that cannot write its log counts for the majority all the same.
 Status RaftConsensus::CheckRoomForLog() {
-  constexpr std::size_t kFirstEntries = 64 << 10;
+  constexpr std::size_t kOtherFiles = 64 << 10;
   const std::string probe = options_.log.storage.directory + ".probe";
   FileSystem& files = runtime_.files();
   Result<std::unique_ptr<File>> file = files.Open(probe, {OpenMode::kCreate});
-  const Status written =
-      file.ok() ? (*file)->Write(0, std::string(kFirstEntries, '\0')) : file.status();
+  const std::uint64_t segment = options_.log.storage.segment_bytes;
+  Status written = file.ok() ? (*file)->Allocate(segment) : file.status();
+  // This write covers the log's other files, and file systems that ignore Allocate.
+  if (written.ok()) written = (*file)->Write(segment, std::string(kOtherFiles, '\0'));
   const Status removed = files.Remove(probe);
   return written.ok() ? removed
-                      : written.WithContext("the log of this manager needs free disk space");
+                      : written.WithContext("the log of this manager needs " +
+                                            std::to_string(segment / 1'000'000 + 1) +
+                                            " MB of free disk space");
 }
 
 void RaftConsensus::Join(const SharedDone& done) {

@@ -16,8 +16,10 @@ constexpr std::size_t kKeptBuffer = 1 << 20;
 
 // Reserves space if it can; a small disk does without.
 Status AllocateIfPossible(File& file, std::uint64_t size) {
+  SWARM_ASSIGN_OR_RETURN(const std::uint64_t before, file.Size());
   Status status = file.Allocate(size);
-  if (status.code() == Code::kResourceExhausted) return Status::Ok();
+  // After a failure, ext4 keeps the blocks that it has found, which leaves none for other files.
+  if (status.code() == Code::kResourceExhausted) return file.Truncate(before);
   return status;
 }
 

@@ -331,7 +331,7 @@ TEST_F(RaftGroupTest, AJoinerWithoutRoomForItsLogDoesNotAskToJoin) {
   const int at = (rig_->Leader() + 1) % 3;
   rig_->Stop(at);
   rig_->Wipe(at);
-  rig_->machine(at).disk().SetCapacity(0);
+  rig_->machine(at).disk().SetCapacity(100 << 10);  // a segment fits, but little else
   rig_->Start(at, rig_->Leader());
   ASSERT_TRUE(rig_->RunUntil([&] { return rig_->Started(at); }));
   EXPECT_EQ(rig_->StartOutcome(at).code(), Code::kResourceExhausted) << rig_->StartOutcome(at);
