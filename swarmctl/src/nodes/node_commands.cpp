@@ -3,6 +3,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "cli/command.h"
@@ -10,6 +11,7 @@
 #include "cli/list_changes.h"
 #include "cli/registration.h"
 #include "cluster/join_command.h"
+#include "constraint/constraint.h"
 #include "manager/label_check.h"
 #include "manager/resolve.h"
 #include "monitoring/usage.h"
@@ -236,6 +238,40 @@ void AwaitOtherLeader(Invocation& run, const std::string& former) {
   }
 }
 
+// Returns a warning about the services whose tasks stop if the node gets `role`, or "". Call it
+// before the change, which ends those tasks at once.
+std::string RoleWarning(Client& client, const pb::Node& node, pb::NodeRole role) {
+  if (role == node.spec().desired_role()) return "";
+  pb::ListTasksRequest::Filters filters;
+  filters.add_node_ids(node.id());
+  filters.add_desired_states(pb::RUNNING);
+  const auto tasks = ListTasks(client, filters);
+  if (!tasks.ok()) return "";
+  std::set<std::string> service_ids;
+  for (const pb::Task& task : *tasks) {
+    if (!task.service_id().empty()) service_ids.insert(task.service_id());
+  }
+  pb::Node changed = node;
+  changed.set_role(role);
+  std::vector<std::string> names;
+  for (const std::string& id : service_ids) {
+    // A task may predate its service's constraints.
+    const Result<pb::Service> service = FindService(client, id);
+    if (!service.ok()) continue;
+    const auto constraints = constraint::Parse(service->spec().task().placement().constraints());
+    if (constraints.ok() && constraint::Match(*constraints, node) &&
+        !constraint::Match(*constraints, changed))
+      names.push_back(service->spec().annotations().name());
+  }
+  if (names.empty()) return "";
+  std::ranges::sort(names);
+  const std::string name = NodeForHint(client, node);
+  return "the tasks of " + Join(names, ", ") + " stop on node " + name +
+         " because of a constraint on node.role, and start again only if another node fits. To "
+         "undo the change, run `swarmctl node " +
+         (role == pb::MANAGER ? "demote " : "promote ") + name + "`";
+}
+
 Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
   return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
     return WithNewestVersion([&]() -> Status {
@@ -245,7 +281,9 @@ Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
       }
       pb::NodeSpec spec = node.spec();
       spec.set_desired_role(role);
+      const std::string warning = RoleWarning(run.client, node, role);
       SWARM_RETURN_IF_ERROR(Write(run, node, spec));
+      if (!warning.empty()) run.Warn(warning);
       if (node.manager_status().leader()) AwaitOtherLeader(run, node.id());
       return Status::Ok();
     });
@@ -293,9 +331,12 @@ Status UpdateNode(Invocation& run) {
   if (shown(spec) == shown(node.spec())) {
     return {Code::kFailedPrecondition, "No change for node " + text};
   }
+  const std::string warning = RoleWarning(run.client, node, spec.desired_role());
   SWARM_RETURN_IF_ERROR(Write(run, node, spec));
+  if (!warning.empty()) run.Warn(warning);
   LabelCheck(run).Warn("node " + text, spec);
   if (run.flags.Given("availability") && spec.availability() == pb::NodeSpec::DRAIN) {
+    WarnOfDowntime(run, node);
     WarnOfDrainedData(run, node);
     WarnOfWaitingProjects(run, node);
   }
