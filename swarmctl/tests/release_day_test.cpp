@@ -128,6 +128,30 @@ TEST_F(ReleaseDayTest, ADrainWaitsForTheTasksOfServicesWhileTheNodeIsUp) {
   EXPECT_THAT(outcome.err, testing::EndsWith("w1: 1 to be stopped\nw1: drained\n"));
 }
 
+TEST_F(ReleaseDayTest, APromotionAndADrainNameTheServicesThatTheyInterrupt) {
+  Answer("GetNode",
+         Make<pb::GetNodeResponse>(R"(node { id: "n" description { hostname: "w1" } })"));
+  Answer("UpdateNode", pb::UpdateNodeResponse());
+  const std::string task = R"(tasks { service_id: "s" slot: 1 status { state: RUNNING } })";
+  Answer("ListTasks", Make<pb::ListTasksResponse>(task));
+  const auto set_service = [this](const std::string& constraint, const std::string& replicas) {
+    Answer("GetService",
+           Make<pb::GetServiceResponse>(
+               "service { id: 's' spec { annotations { name: 'web' } replicated { replicas: " +
+               replicas + " } endpoint { ports { target_port: 80 published_port: 80 } } " +
+               "task { placement { constraints: '" + constraint + "' } } } }"));
+  };
+  set_service("node.role == worker", "1");
+  const Outcome promoted = Run({"node", "promote", "n"});
+  EXPECT_EQ(promoted.exit_code, 0);
+  EXPECT_THAT(promoted.err, testing::ContainsRegex("tasks of web stop .*`swarmctl node demote "));
+  EXPECT_EQ(Run({"node", "update", "n", "--role", "manager"}).err, promoted.err);
+  EXPECT_THAT(Run({"node", "drain", "n"}).err, testing::ContainsRegex("web: .* will not answer"));
+  set_service("node.hostname == w1", "2");
+  EXPECT_EQ(Run({"node", "promote", "n"}).err, "");
+  EXPECT_THAT(Run({"node", "drain", "n"}).err, testing::Not(testing::HasSubstr("not answer")));
+}
+
 TEST_F(ReleaseDayTest, TopShowsANodeAsLeaderUntilItIsDemoted) {
   Board board;
   const auto after = [&board](const std::string& fields) {

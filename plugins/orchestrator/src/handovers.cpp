@@ -47,6 +47,30 @@ bool MayCompete(const pb::ServiceSpec& spec) {
          });
 }
 
+// Whether a replica of the service serves on a node where it can stay.
+bool ServesElsewhere(const std::string& service_id, const Reader& reader) {
+  bool found = false;
+  (void)reader.FindTasks(By::Service(service_id), [&](const TaskPtr& task) {
+    found = task->desired_state == pb::RUNNING && Serves(*task) && !IsLost(*task, reader);
+    return !found;
+  });
+  return found;
+}
+
+// Whether `old`, on a drained node, serves until `next` runs, although the service's update order
+// is not start-first.
+bool MovesFirst(const pb::Service& service, const Task& next, const Task& old,
+                const Reader& reader) {
+  const bool is_up_to_date = IsUpToDate(service, old, reader);
+  if (is_up_to_date && volumes::MovesWithoutGap(service.spec())) return true;
+  // During a paused update, the successor keeps the earlier version.
+  const bool only_moves = is_up_to_date || next.spec_version == old.spec_version;
+  return only_moves && next.status.state >= pb::ASSIGNED &&
+         defaults::WaitsForSuccessors(defaults::DefaultsOf(reader)) &&
+         volumes::KeepsLastReplica(service.spec(), *old.spec) &&
+         !ServesElsewhere(service.id(), reader);
+}
+
 // `old` is the predecessor of `next`. Either may be null.
 HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Reader& reader) {
   using enum HandoverStep;
@@ -68,10 +92,9 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
     return drain && !waits_for_successor && HasFailed(*next) ? kStopOld : kWait;
   if (state < pb::RUNNING && IsLost(*next, reader)) return kWait;
 
-  const bool only_moves =
-      volumes::MovesWithoutGap(service->spec()) && drain && IsUpToDate(*service, *old, reader);
   const bool overlaps =
-      (only_moves || slots::StartsFirst(*service)) && !slots::NeedsEndOf(*next, *old);
+      (slots::StartsFirst(*service) || (drain && MovesFirst(*service, *next, *old, reader))) &&
+      !slots::NeedsEndOf(*next, *old);
   if (state < pb::ASSIGNED && !next->status.err.empty()) {
     // If a network has no free address, the successor can only proceed once the old task frees its
     // address.

@@ -218,6 +218,7 @@ Status DrainNodes(Invocation& run) {
       return {Code::kFailedPrecondition, "Node " + text + " was already drained"};
     });
     if (!status.ok()) return status;
+    WarnOfDowntime(run, node);
     WarnOfDrainedData(run, node);
     WarnOfWaitingProjects(run, node);
     drained.push_back(node.id());

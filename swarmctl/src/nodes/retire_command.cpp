@@ -318,6 +318,7 @@ class Retirement {
       SWARM_RETURN_IF_ERROR(WriteSpec(spec));
       return true;
     }));
+    WarnOfDowntime(run_, node_);
     WarnOfWaitingProjects(run_, node_);
     return AwaitDrain(run_, node_.id());
   }

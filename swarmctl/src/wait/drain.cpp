@@ -14,7 +14,10 @@
 #include "manager/resolve.h"
 #include "output/words.h"
 #include "project/labels.h"
+#include "rollout/plan_text.h"
 #include "slots/handover.h"
+#include "storage/local_volumes.h"
+#include "volumes/ties.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -104,6 +107,30 @@ Result<bool> FindWaitingServices(Client& client, const std::string& node_id,
 }
 
 }  // namespace
+
+void WarnOfDowntime(Invocation& run, const pb::Node& node) {
+  pb::ListTasksRequest::Filters on_node;
+  on_node.add_node_ids(node.id());
+  const auto tasks = ListTasks(run.client, on_node);
+  if (!tasks.ok()) return;
+  std::map<std::string, std::uint64_t> running;  // by service
+  for (const pb::Task& task : *tasks) {
+    if (task.slot() != 0 && task.status().state() == pb::RUNNING) ++running[task.service_id()];
+  }
+  for (const auto& [service_id, count] : running) {
+    const Result<pb::Service> service = FindService(run.client, service_id);
+    if (!service.ok()) continue;
+    pb::ServiceSpec spec = service->spec();
+    if (!spec.has_replicated() || count < spec.replicated().replicas() ||
+        volumes::MovesWithoutGap(spec) ||
+        (volumes::KeepsLastReplica(spec, spec.task()) && ClusterKeepsData(run.client)))
+      continue;
+    // A drain replaces all tasks of the node at once.
+    spec.mutable_update()->set_parallelism(0);
+    const std::string note = rollout::DowntimeNote(spec, spec, "--update-order start-first");
+    if (!note.empty()) run.err += "Note: " + Escaped(note) + "\n";
+  }
+}
 
 // Waits for the leader's decision, because only the leader knows whether a service can run on
 // another node than the rest of its Compose project.

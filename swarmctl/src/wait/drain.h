@@ -7,6 +7,9 @@
 
 namespace swarm::ctl {
 
+// Names the services whose addresses will not answer while their tasks leave the drained node.
+void WarnOfDowntime(Invocation& run, const pb::Node& node);
+
 // Names the services of Compose projects that find no other node. Call it after the drain began.
 void WarnOfWaitingProjects(Invocation& run, const pb::Node& node);
 

@@ -390,6 +390,47 @@ TEST(HandoverTest, ADrainFollowsTheUpdateOrder) {
   }
 }
 
+TEST(HandoverTest, ADrainKeepsTheLastReplicaServingIfASecondTaskDoesNoHarm) {
+  const SpecEdit one_replica = [](auto& spec) { spec.mutable_replicated()->set_replicas(1); };
+  const SpecEdit own_order = [](auto& spec) { spec.mutable_update()->set_order(kStopFirst); };
+  const SpecEdit data = [](pb::ServiceSpec& spec) {
+    spec.mutable_task()->mutable_container()->add_mounts()->set_source("/srv/data");
+  };
+  using Case = std::tuple<int, SpecEdit, bool>;
+  for (const Case& each : {Case(3, {}, false), Case(2, {}, true), Case(3, one_replica, true),
+                           Case(3, own_order, true), Case(3, data, true)}) {
+    RunWithLeaderChanges(std::get<0>(each), [&](HandoverCluster& site) {
+      site.Deploy(kStopFirst, [&each](pb::ServiceSpec& spec) {
+        spec.clear_update();
+        spec.mutable_replicated()->set_replicas(2);
+        if (std::get<1>(each)) std::get<1>(each)(spec);
+      });
+      site.AddNode("n2");
+      site.Set("n1", pb::NodeSpec::DRAIN);
+      site.Pass();
+      EXPECT_THAT(site.Wanted(), testing::MatchesRegex("image@n2( image@n2)?"));
+      EXPECT_EQ(site.gap, std::get<2>(each));
+    });
+  }
+}
+
+TEST(HandoverTest, ADrainDuringAPausedUpdateKeepsTheLastReplicaServing) {
+  RunWithLeaderChanges(3, [](HandoverCluster& site) {
+    site.Deploy(kStopFirst, [](pb::ServiceSpec& spec) {
+      spec.clear_update();
+      spec.mutable_replicated()->set_replicas(2);
+    });
+    site.SetImage("sick");
+    site.Pass();
+    ASSERT_EQ(site.Update().state(), pb::UpdateStatus::PAUSED);
+    site.AddNode("n2");
+    site.Set("n1", pb::NodeSpec::DRAIN);
+    site.Pass();
+    EXPECT_THAT(site.Wanted(), testing::AllOf(HasSubstr("image@n2"), Not(HasSubstr("@n1"))));
+    EXPECT_FALSE(site.gap);
+  });
+}
+
 TEST(HandoverTest, ADrainFirstStopsTheWriterOfAVolumeThatHasToMove) {
   RunWithLeaderChanges(3, [](HandoverCluster& site) {
     AddSingleWriterVolume(site);
