@@ -234,7 +234,6 @@ def restore_beside_majority(life: Life, node: Node) -> None:
     node.stop()
     node.start("--restore", backup)
     cluster.must("node ls", at=node)
-    # It has answered the others. They may not log that, because they do so only every five minutes.
     await_log(node, "two different logs")
     with cluster.avoiding(node):
         life.write()

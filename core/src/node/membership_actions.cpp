@@ -68,8 +68,9 @@ void Node::Life::Act(const MembershipAction& action) {
     case MembershipAction::kDemote:
       if (!HasLeader() || host_->manager().FindAs<Consensus>(kConsensusRole)->Members().size() < 2)
         return OnMembership({MembershipEvent::kDemoted});
-      demotion_timer_ = loop_->After(
-          kDemotionTimeout, [this] { GiveUpDemotion({Code::kDeadlineExceeded, "timed out"}); });
+      demotion_timer_ = loop_->After(kDemotionTimeout, [this] {
+        GiveUpDemotion({Code::kDeadlineExceeded, "timed out"});
+      });
       return Demote();
     case MembershipAction::kStartTimer:
       settle_timer_ =
@@ -92,7 +93,26 @@ void Node::Life::Submit(const RequestPtr& request) {
   // Outside of a cluster there is no data to keep, so forcing a new cluster is a plain init.
   if (request->kind == MembershipRequest::kForceNewCluster && state_.standing == Standing::kOutside)
     request->kind = MembershipRequest::kInit;
-  OnMembership({MembershipEvent::kRequest, CheckRequest(*request), request});
+  const auto submit = [this, request](bool splits) {
+    const Status split(
+        Code::kFailedPrecondition,
+        "the managers have a leader and a majority, so a forced new cluster would split the "
+        "cluster in two\nhint: to remove a lost manager, run `swarmctl node retire NODE`");
+    OnMembership({MembershipEvent::kRequest, splits ? split : CheckRequest(*request), request});
+  };
+  if (request->kind != MembershipRequest::kForceNewCluster || !CheckRequest(*request).ok() ||
+      !HasLeader() || host_->manager().FindAs<Consensus>(kConsensusRole)->Members().size() < 2)
+    return submit(false);
+  // The other managers may have failed a moment ago. A read succeeds only with a majority.
+  pb::GetNodeRequest get;
+  get.set_node_id(identity_.node_id);
+  CallOptions options;
+  options.timeout = kSettleTimeout;
+  // Unlike Then, Bind also runs while the node stops, so the request always gets an answer.
+  auto answered = Bind(std::weak_ptr(loop_), weak_from_this(),
+                       [submit](const Result<Payload>& reply) { submit(reply.ok()); });
+  managers_->Local()->Call("/docker.swarmkit.v1.Control/GetNode", std::move(options),
+                           Payload::Of(std::move(get)), std::move(answered));
 }
 
 Status Node::Life::CheckRequest(const MembershipRequest& request) const {

@@ -24,7 +24,9 @@ constexpr int kStallFactor = 3;
 constexpr Duration kShortestStall = std::chrono::seconds(3);
 // A follower whose write hangs for longer takes no more entries, which would only fill its memory.
 constexpr Duration kLongestBacklog = std::chrono::minutes(1);
-constexpr Duration kOtherLogPause = std::chrono::minutes(5);
+// The fault of two logs ends when no report comes for this long. A single report thus ends before
+// it would count as a problem.
+constexpr Duration kOtherLogSilence = std::chrono::seconds(15);
 
 }  // namespace
 
@@ -211,11 +213,12 @@ void Driver::ReportActivity(RaftId id, bool active) { table_.SetActive(id, activ
 
 void Driver::ReportOtherLog(const Status& refusal) {
   loop_->Post([this, refusal] {
-    const SteadyTime now = runtime_.clock().SteadyNow();
-    if (now < next_other_log_report_) return;
-    next_other_log_report_ = now + kOtherLogPause;
-    log_.Error("The cluster's managers have two different logs, and exchange no changes",
-               {{"error", refusal.message()}});
+    other_log_end_ = loop_->After(kOtherLogSilence, [this] { other_log_.reset(); });
+    if (other_log_) return;
+    other_log_ = log_.Raise(
+        "The cluster's managers have two different logs, and exchange no changes: --restore or "
+        "--force-new-cluster has split the cluster",
+        {{"error", refusal.message()}}, LogLevel::kError);
   });
 }
 
@@ -429,6 +432,7 @@ void Driver::Stop() {
   disk_.Stop(core_ != nullptr && !failed_ ? hard_state_ : HardState());
   handed_over_ = nullptr;
   on_removed_ = nullptr;
+  other_log_.reset();
   // The loop runs nothing any more, so this cannot overlap with another call.
   StepDown();
 }

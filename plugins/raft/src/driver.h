@@ -222,7 +222,8 @@ class Driver final : private MemberDisk::Owner {
   Function<void()> on_removed_;
   std::optional<SteadyTime> stuck_since_;  // when it last gave leadership away for a stuck store
   std::optional<Unwritten> unwritten_;
-  SteadyTime next_other_log_report_;
+  RaisedFault other_log_;
+  std::unique_ptr<Timer> other_log_end_;
 
   MemberDisk disk_;
 };
