@@ -136,7 +136,6 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   bool IsRecorded(const pb::Node& node) const;
   void OnUnknownAuthority(const Status& why);
   void OnExpelled();
-  bool WasTakenOutOfGroup(const Status& why) const;
 
   // managing.cpp carries out what role.h decides.
   void OnRole(const RoleEvent& event);
@@ -147,6 +146,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void StartManager();
   Status PrepareManager();
   void OnManagerStarted(const Status& status);
+  bool CanWorkWithoutManager() const;
   void Manage();
   void SetStage(rpc::Stage stage);
   void StandBy();
@@ -204,6 +204,8 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::unique_ptr<Timer> role_timer_;  // for the limit of the role's phase
   std::optional<pb::Node> node_;       // as the cluster has last told it
   bool on_duty_ = false;               // between BeginDuty and EndDuty
+  RaisedFault cannot_manage_;
+  Cause last_start_failure_ = Cause::kOther;
   std::unique_ptr<LeaderScope> leader_;
   std::unique_ptr<Subscription> leadership_;
   std::unique_ptr<RemovedNodes> removed_;

@@ -21,6 +21,7 @@ void Node::Life::OnRole(const RoleEvent& event) {
   const RoleStep step = NextRole(role_, event);
   role_ = step.state;
   metrics_.manager->Set(role_.phase == RolePhase::kManaging ? 1 : 0);
+  if (role_.failed_starts == 0) cannot_manage_.reset();
   if (role_.phase != before) {
     const Duration limit = PhaseLimit(role_);
     role_timer_ = limit == Duration::zero()
@@ -115,7 +116,7 @@ Status Node::Life::PrepareManager() {
   return {};
 }
 
-// The first start has to succeed, and the executors follow it. Later the node works on without.
+// The executors follow the first start. After a failure, most nodes work on without a manager.
 void Node::Life::OnManagerStarted(const Status& status) {
   const bool first = instances_.empty();
   if (status.ok()) {
@@ -136,9 +137,7 @@ void Node::Life::OnManagerStarted(const Status& status) {
   const Status why = status.WithContext("manager stopped");
   // A manager that may have become a member of a group keeps its data.
   if (first && HasLog() && !config_.join.address.empty()) return Fail(why);
-  // A manager that was taken out of its group keeps its certificate until it gets a worker's. It
-  // has to run, or nobody could tell it to leave or to join.
-  const bool stays_as_worker = first && WasTakenOutOfGroup(status);
+  const bool stays_as_worker = first && CanWorkWithoutManager();
   if (first && state_.enters_new_cluster())
     logger_.Error("this node could not join the cluster", {{"error", why.message()}});
   // The root's key is only in memory, so these certificates could found no usable cluster later.
@@ -157,20 +156,28 @@ void Node::Life::OnManagerStarted(const Status& status) {
   OnRole({RoleEvent::kNotStarted});
   if (first) StartExecutors(0);
   if (role_.phase != RolePhase::kRetrying) return;
-  logger_.Error("this node cannot become a manager yet; it continues as a worker",
-                {{"error", status.message()},
-                 {"retry_in_s", std::to_string(PhaseLimit(role_) / std::chrono::seconds(1))}});
+  // `status` shows only the message of a fault, so the message has to contain the cause.
+  const std::string cause = status.cause() == Cause::kMemberUnreachable
+                                ? "the other managers cannot connect to " +
+                                      info_.advertise_address +
+                                      ". Open that TCP port, or demote the node"
+                                : status.message().substr(0, status.message().find('\n'));
+  const std::string text =
+      "this node cannot become a manager yet, and continues as a worker: " + cause;
+  const std::vector<LogField> fields = {
+      {"error", status.message()},
+      {"retry_in_s", std::to_string(PhaseLimit(role_) / std::chrono::seconds(1))}};
+  const bool is_known = std::exchange(last_start_failure_, status.cause()) == status.cause();
+  if (cannot_manage_ && is_known) return logger_.Notice(text, fields);
+  cannot_manage_ = logger_.Raise(text, fields, LogLevel::kError);
 }
 
-// `why` is the reason why the manager has not started.
-bool Node::Life::WasTakenOutOfGroup(const Status& why) const {
-  // The logs that a new member keeps are those of an earlier cluster.
+// A node without a log has not finished its promotion, or has left the group. It has to run, for
+// its tasks and so that it can be demoted. A lost log has stopped the start earlier (LogMarker).
+bool Node::Life::CanWorkWithoutManager() const {
   const bool is_new = just_joined_ || state_.enters_new_cluster() || !info_.root_key_pem.empty();
-  if (is_new || config_.node.safe_mode || HasLog()) return false;
-  if (why.cause() == Cause::kNodeRemoved) return true;
-  // The managers that it knows may be gone too.
-  const bool unanswered = why.code() == Code::kUnavailable || why.code() == Code::kDeadlineExceeded;
-  return unanswered && !departure_.KeptLogs().empty();
+  return !is_new && !config_.node.safe_mode && !HasLog() &&
+         managers_->Other(info_.advertise_address).has_value();
 }
 
 // The control socket stays, to tell callers that no manager runs here.
@@ -320,13 +327,13 @@ void Node::Life::ForgetLog() {
         "delete the folder when you no longer need it",
         {{"folder", *folder}});
   }
-  identities_->SaveLogKeys(config_.node.state_dir, {}, Then([this](const Status& saved) {
-                             if (!saved.ok()) {
-                               logger_.Warn("cannot delete the Raft log's encryption key",
-                                            {{"error", saved.message()}});
-                             }
-                             OnRole({RoleEvent::kStopped});
-                           }));
+  identities_->SaveLogKeys(
+      config_.node.state_dir, {}, Then([this](const Status& saved) {
+        if (!saved.ok()) {
+          logger_.Warn("cannot delete the Raft log's encryption key", {{"error", saved.message()}});
+        }
+        OnRole({RoleEvent::kStopped});
+      }));
 }
 
 }  // namespace swarm::node
