@@ -37,7 +37,8 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateTiming(swarm::InstanceCont
   SWARM_ASSIGN_OR_RETURN(auto* consensus, context.Require<swarm::Consensus>(swarm::kConsensusRole));
   auto* raft = dynamic_cast<swarm::raft::RaftConsensus*>(consensus);
   return std::unique_ptr<swarm::Instance>(std::make_unique<swarm::raft::TimingUnit>(
-      raft == nullptr ? nullptr : raft->profile_keeper(), *store));
+      raft == nullptr ? nullptr : raft->profile_keeper(), *store,
+      raft == nullptr ? nullptr : raft->membership()));
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {

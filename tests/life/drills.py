@@ -170,6 +170,22 @@ def sole_manager_cut_off(life: Life) -> None:
         cluster.managers.append(node)
 
 
+@drill(machines=WITH_WORKER)
+def failed_promotion(life: Life) -> None:
+    """A worker that the managers cannot reach works on, also after a restart, and can be demoted."""
+    cluster = life.cluster
+    node = next((each for each in cluster.nodes if each not in cluster.managers), None)
+    if node is None:
+        return
+    with faults.closed_port(life, node, "4242"):
+        cluster.must("node promote " + node.name)
+        await_log(node, "cannot become a manager")
+        with faults.stop_swarmd(life, node):
+            cluster.revive([node])
+        await_log(node, "cannot become a manager")
+        cluster.must("node demote " + node.name)
+
+
 @drill(NODE, ("alone", "with-all"), Numbers(("80", "100")), machines="mmmw")
 def clock_ahead(life: Life, node: Node, who: str, days: str) -> None:
     """Nodes work again once their clocks are right. Certificates are due after 80 days, and over at 100."""

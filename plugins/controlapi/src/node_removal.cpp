@@ -1,6 +1,6 @@
 // Removing a node: it is shut out, its tasks are orphaned, its object goes.
-#include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,17 +15,29 @@ namespace {
 constexpr const char* kOrphaned = "Task belonged to a node that has been deleted";
 constexpr auto kKeepExpired = std::chrono::hours(7 * 24);
 
-Status CheckManager(const Backend& backend, const pb::Node& node,
-                    const std::vector<Member>& members) {
-  if (node.spec().desired_role() != pb::MANAGER) return Status::Ok();
-  if (!backend.consensus()) {
+std::optional<Member> MemberOf(const Backend& backend, const std::string& node_id) {
+  if (!backend.consensus()) return std::nullopt;
+  for (Member& member : backend.consensus()->Members()) {
+    if (member.node_id == node_id) return std::move(member);
+  }
+  return std::nullopt;
+}
+
+// A removed node cannot vote, not even for its own removal from the group. The members are read in
+// the transaction, because the node may be joining the group right now.
+Status CheckManager(const Backend& backend, const pb::Node& node) {
+  const bool is_demoted = node.spec().desired_role() != pb::MANAGER;
+  if (!is_demoted && !backend.consensus()) {
     return Precondition("node " + node.id() +
                         " is a manager but cannot access node information from the raft "
                         "memberlist");
   }
-  const bool member = std::any_of(members.begin(), members.end(),
-                                  [&node](const Member& m) { return m.node_id == node.id(); });
-  if (!member) return Status::Ok();
+  if (!MemberOf(backend, node.id())) return Status::Ok();
+  if (is_demoted) {
+    return Precondition("node " + node.id() +
+                        " has been demoted, but has not left the managers yet\nhint: try again "
+                        "when `swarmctl node ls` no longer shows a manager status for it");
+  }
   return Precondition("node " + node.id() +
                       " is a cluster manager and is a member of the raft cluster. It must be "
                       "demoted to worker before removal");
@@ -63,7 +75,6 @@ class Removal {
  public:
   Removal(std::shared_ptr<Backend> backend, std::shared_ptr<const pb::RemoveNodeRequest> request)
       : backend_(std::move(backend)), request_(std::move(request)) {
-    if (backend_->consensus()) members_ = backend_->consensus()->Members();
     backend_->SetNow(orphaned_.mutable_timestamp());
     orphaned_.set_state(pb::ORPHANED);
     orphaned_.set_message(kOrphaned);
@@ -81,7 +92,7 @@ class Removal {
   Status ShutOut(Transaction& tx) {
     const auto node = tx.Get<pb::Node>(request_->node_id());
     if (!node) return NotFound("node", request_->node_id());
-    SWARM_RETURN_IF_ERROR(CheckManager(*backend_, *node, members_));
+    SWARM_RETURN_IF_ERROR(CheckManager(*backend_, *node));
     if (!request_->force() && node->status().state() == pb::NodeStatus::READY) {
       return Precondition("node " + node->id() + " is not down and can't be removed",
                           Cause::kNodeNotDown);
@@ -115,7 +126,6 @@ class Removal {
 
   const std::shared_ptr<Backend> backend_;
   const std::shared_ptr<const pb::RemoveNodeRequest> request_;
-  std::vector<Member> members_;
   pb::TaskStatus orphaned_;
   Stage stage_ = Stage::kBegin;
   std::vector<TaskPtr> tasks_;
@@ -140,10 +150,20 @@ void PurgeBlacklist(pb::Cluster* cluster, WallTime now) {
 
 void RemoveNode(Call call, std::shared_ptr<const pb::RemoveNodeRequest> request) {
   if (request->node_id().empty()) return call.reply(InvalidRequest());
-  const auto removal = std::make_shared<Removal>(call.backend, std::move(request));
-  TransactInSteps(
-      std::move(call), [removal](Transaction& tx) { return removal->Step(tx); },
-      [] { return Payload::Of(pb::RemoveNodeResponse()); });
+  const auto backend = call.backend;
+  const auto node = backend->store().Read()->Get<pb::Node>(request->node_id());
+  const auto member = MemberOf(*backend, request->node_id());
+  auto remove = [call = std::move(call), request = std::move(request)](const Status&) mutable {
+    const auto removal = std::make_shared<Removal>(call.backend, std::move(request));
+    TransactInSteps(
+        std::move(call), [removal](Transaction& tx) { return removal->Step(tx); },
+        [] { return Payload::Of(pb::RemoveNodeResponse()); });
+  };
+  // A removal may follow a demotion so quickly that the role manager has not finished. If the node
+  // cannot leave the group, CheckManager refuses the removal.
+  if (node && node->spec().desired_role() != pb::MANAGER && member && !member->self)
+    return backend->consensus()->RemoveMember(member->raft_id, std::move(remove));
+  remove(Status::Ok());
 }
 
 }  // namespace swarm::controlapi

@@ -102,14 +102,8 @@ Status CheckQuorumWithout(const std::string& id, const Members& members) {
       ++reachable;
     }
   }
-  if (!is_member) {
-    return {Code::kNotFound,
-            "can't find manager in raft memberlist\nhint: node " + id +
-                " is not among the managers: it was promoted and has not joined them yet, or a "
-                "start with --force-new-cluster left it out. Start swarmd there again with "
-                "--join-addr of a manager, and read its log if that does not help; or remove the "
-                "node with --force and let it rejoin as a worker"};
-  }
+  // The node has not finished its promotion, or a forced new cluster has left it out.
+  if (!is_member) return Status::Ok();
   return reachable < (members.size() - 1) / 2 + 1 ? LossOfQuorum() : Status::Ok();
 }
 

@@ -61,11 +61,6 @@ TEST_F(AdviceTest, AChangeOfRoleThatCannotWorkSaysWhatToDo) {
   members.can_grow = false;
   EXPECT_THAT(make(pb::MANAGER).message(),
               HasSubstr("hint: restart the manager with plugins.consensus"));
-  members.can_grow = true;
-  ASSERT_TRUE(make(pb::MANAGER).ok());
-  const Status unjoined = make(pb::WORKER);
-  EXPECT_THAT(unjoined.message(), StartsWith("can't find manager in raft memberlist\nhint: "));
-  EXPECT_THAT(unjoined.message(), HasSubstr("Start swarmd there again"));
 }
 
 }  // namespace

@@ -1,9 +1,11 @@
 #include "membership_service.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
 
+#include "base/cluster_name.h"
 #include "base/host_port.h"
 #include "health_check.h"
 #include "other_log.h"
@@ -36,6 +38,22 @@ Status CheckHasEntry(const Result<LogIdentity>& log, Position entry, const std::
               "Start the original machine, or replace it as a lost manager"};
 }
 
+Status CheckShouldManage(const std::string& node_id, const Reader& store) {
+  SWARM_ASSIGN_OR_RETURN(const auto clusters,
+                         store.Find<pb::Cluster>(By::Name(base::kClusterName)));
+  const auto node = store.Get<pb::Node>(node_id);
+  // A removal blacklists the node first, and deletes its object last.
+  if (!node || (!clusters.empty() && clusters[0]->blacklisted_certificates().contains(node_id))) {
+    return {Code::kFailedPrecondition,
+            "the cluster has no node " + node_id +
+                ": it was removed, or joined after the backup that was restored\nhint: to join as "
+                "a new node, remove certificates, raft and state.json from the state directory"};
+  }
+  if (node->spec().desired_role() == pb::MANAGER) return {};
+  return {Code::kFailedPrecondition, "node " + node_id + " has been demoted",
+          Cause::kMemberRemoved};
+}
+
 Status Unknown(const char* text) { return {Code::kUnknown, text}; }
 
 constexpr char kNoMember[] = "raft: node is not yet part of a raft cluster";
@@ -57,7 +75,22 @@ void MembershipService::Stop() {
   std::deque<Turn> dropped;
   const std::lock_guard lock(mutex_);
   stopped_ = true;
+  writer_.reset();
   dropped.swap(waiting_);
+}
+
+void MembershipService::CheckNodesWith(WriterPtr writer) {
+  const std::lock_guard lock(mutex_);
+  writer_ = std::move(writer);
+}
+
+std::vector<Member> MembershipService::Members() {
+  // The lock keeps the newcomer from being missed while it becomes a member.
+  const std::lock_guard lock(mutex_);
+  std::vector<Member> members = driver_->Members();
+  if (newcomer_ && std::ranges::count(members, newcomer_->raft_id, &Member::raft_id) == 0)
+    members.push_back(*newcomer_);
+  return members;
 }
 
 void MembershipService::Queue(Turn turn) {
@@ -74,6 +107,7 @@ void MembershipService::Next() {
   Turn turn;
   {
     const std::lock_guard lock(mutex_);
+    newcomer_.reset();
     if (waiting_.empty()) {
       busy_ = false;
       return;
@@ -151,7 +185,26 @@ void MembershipService::Admit(const std::shared_ptr<Joiner>& joiner) {
     if (known.node_id != joiner->node_id) continue;
     return known.address == joiner->address ? Answer(joiner, known.raft_id) : Move(joiner, known);
   }
-  Propose(joiner, ConfChangeType::kAddVoter, NewRaftId());
+  Add(joiner);
+}
+
+// The node may have been removed or demoted since it asked, and would then never vote. The check is
+// a transaction, so such a change either comes before it, or finds the node among Members().
+void MembershipService::Add(const std::shared_ptr<Joiner>& joiner) {
+  const RaftId id = NewRaftId();
+  WriterPtr writer;
+  {
+    const std::lock_guard lock(mutex_);
+    if (stopped_) return;
+    newcomer_ = Member{id, joiner->node_id, joiner->address};
+    writer = writer_;
+  }
+  if (!writer) return Propose(joiner, ConfChangeType::kAddVoter, id);
+  writer->Update([joiner](Transaction& tx) { return CheckShouldManage(joiner->node_id, tx); },
+                 [self = shared_from_this(), joiner, id](const Result<Index>& checked) {
+                   if (!checked.ok()) return self->Refuse(joiner, checked.status());
+                   self->Propose(joiner, ConfChangeType::kAddVoter, id);
+                 });
 }
 
 // The machine at the new address may have an older copy of the member's disk. Its vote could elect

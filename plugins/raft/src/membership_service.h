@@ -5,12 +5,15 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "driver.h"
 #include "peer.h"
 #include "profile_keeper.h"
 #include "swarm/rpc.h"
+#include "swarm/store.h"
 
 namespace swarm::raft {
 
@@ -27,6 +30,11 @@ class MembershipService : public std::enable_shared_from_this<MembershipService>
             Joined done);
   // SwarmKit's checks and texts: member, leader, quorum.
   void Remove(RaftId id, Function<void(Status)> done);
+  // From now on, a new member needs a node that should be a manager in the store of `writer`.
+  void CheckNodesWith(WriterPtr writer);
+  // The group's members, and the node that is being added. The control API and the role manager
+  // must treat that node as a member, because the group may need its vote at any moment.
+  std::vector<Member> Members();
   // Forgets what waits.
   void Stop();
 
@@ -44,6 +52,7 @@ class MembershipService : public std::enable_shared_from_this<MembershipService>
   void CheckJoiner(std::shared_ptr<Joiner> joiner);
   void FitProfile(const std::shared_ptr<Joiner>& joiner, std::shared_ptr<Channel> channel);
   void Admit(const std::shared_ptr<Joiner>& joiner);
+  void Add(const std::shared_ptr<Joiner>& joiner);
   void Move(const std::shared_ptr<Joiner>& joiner, const Member& known);
   void Propose(const std::shared_ptr<Joiner>& joiner, ConfChangeType type, RaftId id);
   void Answer(const std::shared_ptr<Joiner>& joiner, RaftId id);
@@ -57,6 +66,8 @@ class MembershipService : public std::enable_shared_from_this<MembershipService>
 
   std::mutex mutex_;  // guards all below
   std::unique_ptr<Random> random_;
+  WriterPtr writer_;
+  std::optional<Member> newcomer_;
   std::deque<Turn> waiting_;
   bool busy_ = false;
   bool stopped_ = false;

@@ -159,6 +159,13 @@ void RaftConsensus::Join(const SharedDone& done) {
       AskToJoin(around_->router, manager, [this, done](const Result<JoinResponse>& response) {
         if (response.ok()) return Joined(*response, done);
         joining_->End();
+        // The node was demoted while it had its former log. It leaves as any demoted member does.
+        if (superseded_ != kNobody && response.status().cause() == Cause::kMemberRemoved) {
+          return Continue(std::make_shared<Function<void(Status)>>([this, done](Status started) {
+            if (started.ok()) driver_->ReportRemoved();
+            (*done)(std::move(started));
+          }));
+        }
         const bool in_time = runtime_.clock().SteadyNow() + kPause < join_until_;
         if (in_time && IsRetryable(response.status())) return Later([this, done] { Join(done); });
         (*done)(ExplainJoin(response.status(), options_.log.join_address));
@@ -273,7 +280,8 @@ void RaftConsensus::TellAddress(const std::string& manager, const std::string& k
   const Status asked =
       AskToJoin(nullptr, manager, [this, known, again](const Result<JoinResponse>& response) {
         joining_->End();
-        if (response.ok() && RaftId(response->raft_id()) != driver_->table().self()) {
+        if (response.ok() ? RaftId(response->raft_id()) != driver_->table().self()
+                          : response.status().cause() == Cause::kMemberRemoved) {
           return driver_->ReportRemoved();
         }
         if (response.ok()) {

@@ -40,7 +40,9 @@ class RaftConsensus final : public Instance, public Consensus {
   Result<ProposalEpoch> OpenEpoch(LeaderEpoch leadership) noexcept override;
   void Propose(ProposalEpoch epoch, Sequence sequence, std::string changes) noexcept override;
   LeaderInfo Leader() const noexcept override { return driver_->Leader(); }
-  std::vector<Member> Members() const noexcept override { return driver_->Members(); }
+  std::vector<Member> Members() const noexcept override {
+    return membership_ ? membership_->Members() : driver_->Members();
+  }
   Index CommitIndex() const noexcept override { return driver_->CommitIndex(); }
   Status TransferLeadership() noexcept override { return driver_->TransferLeadership(); }
   void ConfirmLeadership(Function<void(Status)> done) noexcept override {
@@ -54,7 +56,8 @@ class RaftConsensus final : public Instance, public Consensus {
   void ReadLog(Index from, Index to,
                Function<void(Result<std::vector<CommittedEntry>>)> done) noexcept override;
 
-  // Null: a member that stays alone.
+  // Both are null for a member that stays alone.
+  const std::shared_ptr<MembershipService>& membership() const { return membership_; }
   const std::shared_ptr<ProfileKeeper>& profile_keeper() const { return keeper_; }
   ProfileStatus profile() const { return driver_->profile(); }
 

@@ -24,6 +24,8 @@ void TimingUnit::Start(Function<void(Status)> done) noexcept {
   if (!keeper_) return done(Status::Ok());
   Result<WriterPtr> writer = store_.CurrentWriter();
   if (!writer.ok()) return done(writer.status());
+  // The keeper holds back all joins until it leads, so none escapes the check.
+  if (membership_) membership_->CheckNodesWith(*writer);
   keeper_->Lead([writer = *std::move(writer)](Profile profile, Function<void(Status)> written) {
     writer->Update(
         [profile](Transaction& transaction) { return WriteProfile(transaction, profile); },

@@ -1,8 +1,9 @@
-// Lends the profile keeper this leadership's right to write into the store.
+// Lends this leadership's writer of the store to the profile keeper and the membership service.
 #pragma once
 
 #include <memory>
 
+#include "membership_service.h"
 #include "profile_keeper.h"
 #include "swarm/plugin.h"
 #include "swarm/store.h"
@@ -11,9 +12,10 @@ namespace swarm::raft {
 
 class TimingUnit final : public Instance {
  public:
-  // `keeper` may be null: there is nothing to keep.
-  TimingUnit(std::shared_ptr<ProfileKeeper> keeper, Store& store)
-      : keeper_(std::move(keeper)), store_(store) {}
+  // `keeper` may be null: there is nothing to keep. Without `membership`, any node may join.
+  TimingUnit(std::shared_ptr<ProfileKeeper> keeper, Store& store,
+             std::shared_ptr<MembershipService> membership = nullptr)
+      : keeper_(std::move(keeper)), membership_(std::move(membership)), store_(store) {}
   ~TimingUnit() override;
 
   void* role() noexcept override { return nullptr; }
@@ -22,6 +24,7 @@ class TimingUnit final : public Instance {
 
  private:
   const std::shared_ptr<ProfileKeeper> keeper_;
+  const std::shared_ptr<MembershipService> membership_;
   Store& store_;
 };
 

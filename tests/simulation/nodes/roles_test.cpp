@@ -8,6 +8,7 @@
 
 #include "nodes.h"
 #include "swarm/files.h"
+#include "swarmd/v1/membership.pb.h"
 #include "swarmkit/v1/control.pb.h"
 
 namespace swarm::nodes {
@@ -21,8 +22,8 @@ constexpr int kM2 = 1;
 constexpr int kM3 = 2;
 constexpr int kM4 = 3;
 
-// The parameter is the seed.
-class RolesSimulationTest : public testing::TestWithParam<int> {
+// Begins with one manager. The parameter is the seed.
+class OneManagerTest : public testing::TestWithParam<int> {
  protected:
   void SetUp() override {
     nodes_.KeepLogs();
@@ -32,8 +33,7 @@ class RolesSimulationTest : public testing::TestWithParam<int> {
         nodes_.Ask<pb::ListClustersResponse>(kM1, "ListClusters", pb::ListClustersRequest());
     ASSERT_TRUE(clusters.ok()) << clusters.status();
     token_ = clusters->clusters(0).root_ca().join_tokens().manager();
-    Join(kM2);
-    Join(kM3);
+    worker_token_ = clusters->clusters(0).root_ca().join_tokens().worker();
   }
 
   bool Eventually(const std::function<bool()>& condition) {
@@ -50,6 +50,23 @@ class RolesSimulationTest : public testing::TestWithParam<int> {
     });
     nodes_.PowerOn(at);
     ExpectManager(at);
+  }
+  void JoinAsWorker(int at) {
+    nodes_.Configure(at, [this](config::NodeConfig& config) {
+      config.join.address = AddressOf(kM1);
+      config.join.token = worker_token_;
+    });
+    nodes_.PowerOn(at);
+    ASSERT_TRUE(Becomes(at, pb::NodeStatus::READY));
+  }
+  Status Remove(const std::string& node_id) {
+    pb::RemoveNodeRequest request;
+    request.set_node_id(node_id);
+    request.set_force(true);
+    return nodes_.Ask<pb::RemoveNodeResponse>(kM1, "RemoveNode", request).status();
+  }
+  void Pass(Duration time) {
+    nodes_.RunUntil([] { return false; }, time);
   }
 
   // Returns the node as the first manager lists it, or an empty node if it is not listed.
@@ -118,6 +135,88 @@ class RolesSimulationTest : public testing::TestWithParam<int> {
 
   Nodes nodes_{static_cast<std::uint64_t>(GetParam()), 4};
   std::string token_;
+  std::string worker_token_;
+};
+
+// A worker is promoted. Each seed interferes at another moment of its join.
+class PromotionSimulationTest : public OneManagerTest {
+ protected:
+  void SetUp() override {
+    OneManagerTest::SetUp();
+    JoinAsWorker(kM2);
+    node_id_ = Listed(kM2).id();
+    nodes_.network().SetDelay(std::chrono::milliseconds(10), std::chrono::milliseconds(10));
+    ASSERT_TRUE(Eventually([&] { return SetRole(kM2, pb::MANAGER).ok(); }));
+    ASSERT_TRUE(nodes_.RunUntil(
+        [&] { return nodes_.log(kM2).find("becomes a manager") != std::string::npos; },
+        std::chrono::minutes(1)));
+    nodes_.simulation().RunFor(GetParam() * std::chrono::milliseconds(10));
+  }
+  void ExpectToLeadAlone() {
+    nodes_.PowerOff(kM2);
+    Pass(std::chrono::seconds(3));
+    EXPECT_EQ(Write(kM1, "alone"), Status::Ok()) << nodes_.log(kM1);
+  }
+
+  std::string node_id_;
+};
+INSTANTIATE_TEST_SUITE_P(Seeds, PromotionSimulationTest, testing::Range(0, 16));
+
+TEST_P(PromotionSimulationTest, EitherTheRemovalOrTheJoinIsRefused) {
+  const Status removed = Remove(node_id_);
+  if (!removed.ok()) {
+    EXPECT_THAT(removed.message(), HasSubstr("must be demoted"));
+    ExpectManager(kM2);
+    // The removal now has to wait until the member has left.
+    ASSERT_TRUE(Eventually([&] { return Demote(kM2).ok(); }));
+    ASSERT_EQ(Remove(node_id_), Status::Ok());
+  } else {
+    Pass(std::chrono::seconds(2));
+  }
+  ExpectToLeadAlone();
+}
+
+TEST_P(PromotionSimulationTest, ADemotionUndoesIt) {
+  Status demoted = Demote(kM2);
+  if (demoted.cause() == Cause::kSequenceConflict) demoted = Demote(kM2);
+  ASSERT_EQ(demoted, Status::Ok());
+  Pass(std::chrono::seconds(2));
+  EXPECT_TRUE(LeavesTheGroup(kM2)) << nodes_.log(kM1);
+  EXPECT_TRUE(Eventually([&] { return Count(kM2) == -1; })) << nodes_.log(kM2);
+  ExpectToLeadAlone();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, OneManagerTest, testing::Values(1));
+
+TEST_P(OneManagerTest, ANodeWhosePromotionFailsStaysAWorkerAfterARestart) {
+  JoinAsWorker(kM2);
+  nodes_.taken_addresses().insert(AddressOf(kM2));
+  ASSERT_TRUE(Eventually([&] { return SetRole(kM2, pb::MANAGER).ok(); }));
+  ASSERT_TRUE(Eventually(
+      [&] { return nodes_.log(kM2).find("cannot become a manager") != std::string::npos; }));
+  nodes_.PowerOff(kM2);
+  nodes_.PowerOn(kM2);
+  EXPECT_TRUE(Eventually([&] { return nodes_.ready(kM2); })) << nodes_.log(kM2);
+  EXPECT_EQ(nodes_.exit_error(kM2), "");
+  nodes_.taken_addresses().clear();
+  ExpectManager(kM2);
+}
+
+// Begins with three managers.
+class RolesSimulationTest : public OneManagerTest {
+ protected:
+  void SetUp() override {
+    OneManagerTest::SetUp();
+    Join(kM2);
+    Join(kM3);
+  }
+  Status ForceNewCluster(int at) {
+    swarmd::v1::InitClusterRequest request;
+    request.set_force_new_cluster(true);
+    return nodes_
+        .Ask<swarmd::v1::MembershipResponse>(at, "/swarmd.v1.Membership/InitCluster", request)
+        .status();
+  }
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, RolesSimulationTest, testing::Values(1, 2, 3));
 
@@ -200,8 +299,7 @@ TEST_P(RolesSimulationTest, ForceNewClusterKeepsTheDataAndOtherManagersRejoin) {
   removal.set_node_id(Listed(kM2).id());
   ASSERT_EQ(nodes_.Ask<pb::RemoveNodeResponse>(kM1, "RemoveNode", removal).status(), Status::Ok());
 
-  // The other managers return as the errors advise. m3 is still listed, so starting it is enough.
-  EXPECT_THAT(Demote(kM3).message(), HasSubstr("Start swarmd there again"));
+  // m3 is still listed, so starting it is enough.
   nodes_.PowerOn(kM3);
   ExpectManager(kM3);
   // m2 was removed, so it has to join as a new node.
@@ -221,6 +319,18 @@ TEST_P(RolesSimulationTest, ForceNewClusterKeepsTheDataAndOtherManagersRejoin) {
   // The new members count for the quorum: the group works without m1.
   nodes_.PowerOff(kM1);
   EXPECT_TRUE(Eventually([&] { return Write(kM2, "later").ok(); })) << nodes_.log(kM2);
+}
+
+TEST_P(RolesSimulationTest, ANewClusterIsForcedOnlyWithoutAMajority) {
+  for (const int at : {kM1, kM2})
+    EXPECT_THAT(ForceNewCluster(at).message(), HasSubstr("split the cluster"));
+  // m1 does not know yet that it has lost the others.
+  for (const int at : {kM2, kM3}) nodes_.PowerOff(at);
+  ASSERT_EQ(ForceNewCluster(kM1), Status::Ok());
+  // A manager that was left out can be demoted, and returns as a worker.
+  ASSERT_TRUE(Eventually([&] { return Demote(kM3).ok(); }));
+  nodes_.PowerOn(kM3);
+  ExpectWorker(kM3);
 }
 
 TEST_P(RolesSimulationTest, SafeModeNeverCausesANodeToBeMarkedDown) {

@@ -138,9 +138,7 @@ TEST_F(ControlNodesSuite, PromotesOnlyWhereThereCanBeMoreManagers) {
   members.can_grow = true;
   EXPECT_TRUE(promote().ok());
   EXPECT_EQ(Stored<pb::Node>("w")->spec().desired_role(), pb::MANAGER);
-  const Status unjoined = Demote("w");
-  EXPECT_EQ(unjoined.code(), Code::kNotFound);
-  EXPECT_TRUE(unjoined.message().starts_with("can't find manager in raft memberlist"));
+  EXPECT_EQ(Demote("w"), Status::Ok()) << "a promotion that has not finished can be undone";
 }
 
 // Pinned by SwarmKit: the same update cannot be applied twice.
