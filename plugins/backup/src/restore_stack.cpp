@@ -28,6 +28,8 @@ struct SavedStack {
   pb::StoreSnapshot objects;
 };
 
+using ServicesByName = std::map<std::string, ServicePtr>;
+
 Result<SavedStack> FindSavedStack(Job& job, const Repository& repository, const History& good,
                                   const api::BackupRequest& request) {
   for (auto state = good.rbegin(); state != good.rend(); ++state) {
@@ -69,12 +71,16 @@ bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
 }
 
 Status RestoreAbsentVolumes(Job& job, const api::BackupSettings& settings,
-                            const api::BackupRequest& request) {
+                            const api::BackupRequest& request, const ServicesByName& existing) {
   auto chosen = ChooseBackups(job, settings, request, false);
   if (chosen.status().code() == Code::kNotFound) return Status::Ok();
   SWARM_RETURN_IF_ERROR(chosen.status());
-  std::erase_if(*chosen, [&job](const Restoration& one) {
-    if (IsAbsent(job, one.target)) return false;
+  std::erase_if(*chosen, [&](const Restoration& one) {
+    const auto exists = [&existing](const auto& claim) {
+      return existing.contains(claim.service());
+    };
+    if (std::ranges::none_of(one.target.claims(), exists) && IsAbsent(job, one.target))
+      return false;
     job.Report("Left " + one.target.volume().name() + " as it is, because it still exists");
     return true;
   });
@@ -92,12 +98,22 @@ class StackBuilder {
         saved_(saved),
         channel_(access::ChannelAs(job.shared().own, job.caller())) {}
 
-  Status Deploy(const std::string& stack) {
+  Status Deploy(const std::string& stack, const ServicesByName& existing) {
     api::ApplyReleaseRequest request;
     request.set_stack(stack);
     std::map<std::string, std::uint32_t> steps;
+    // These steps write nothing, but the new services may have to wait for them.
+    for (const auto& [name, service] : existing) {
+      steps.emplace(name, steps.size());
+      api::ReleasePlan::Step& step = *request.mutable_plan()->add_steps();
+      *step.mutable_spec() = service->spec();
+      step.mutable_stored()->set_id(service->id());
+      step.mutable_stored()->set_name(name);
+      step.mutable_stored()->set_spec_version(service->spec_version().index());
+      job_.Report("Left service " + name + " as it is, because it still exists");
+    }
     for (const pb::Service& service : saved_.objects.services()) {
-      steps.emplace(NameOf(service), steps.size());
+      if (!steps.emplace(NameOf(service), steps.size()).second) continue;
       api::ReleasePlan::Step& step = *request.mutable_plan()->add_steps();
       step.set_where("backup " + saved_.state.id() + ": " + NameOf(service));
       step.set_action(api::ReleasePlan::CREATE);
@@ -115,10 +131,11 @@ class StackBuilder {
         need.set_waits(true);
       }
     }
-    return job_
-        .Call<api::ApplyReleaseResponse>("/swarmd.v1.Releases/ApplyRelease", request,
-                                         channel_.get())
-        .status();
+    SWARM_ASSIGN_OR_RETURN(const auto response,
+                           job_.Call<api::ApplyReleaseResponse>("/swarmd.v1.Releases/ApplyRelease",
+                                                                request, channel_.get()));
+    if (!response.stale()) return Status::Ok();
+    return {Code::kAborted, "stack " + stack + " has changed meanwhile\nhint: repeat the command"};
   }
 
  private:
@@ -239,23 +256,31 @@ Status RestoreStack(Job& job, const api::BackupRequest& request) {
       !(request.name() + request.id() + request.part() + request.new_name()).empty())
     return {Code::kInvalidArgument, "--services needs --stack, and takes no volume"};
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_ASSIGN_OR_RETURN(const auto running, job.Read()->Find<pb::Service>(By::All()));
-  for (const ServicePtr& service : running) {
-    if (!rollout::IsServiceOf(stack, *service)) continue;
-    return {Code::kAlreadyExists, "stack " + stack +
-                                      " exists\nhint: leave out --services to restore its volumes. "
-                                      "`swarmctl stack history " +
-                                      base::ShellWord(stack) + "` lists its earlier releases"};
-  }
   const Repository repository = job.Open(settings);
   job.Begin("opening the repository");
   SWARM_ASSIGN_OR_RETURN(History good, repository.List());
   good = GoodBackups(std::move(good), request.at());
   SWARM_ASSIGN_OR_RETURN(const SavedStack saved, FindSavedStack(job, repository, good, request));
+  SWARM_ASSIGN_OR_RETURN(const auto services, job.Read()->Find<pb::Service>(By::All()));
+  ServicesByName existing;
+  for (const ServicePtr& service : services) {
+    if (rollout::IsServiceOf(stack, *service)) existing[NameOf(*service)] = service;
+  }
+  const auto exists = [&existing](const pb::Service& one) {
+    return existing.contains(NameOf(one));
+  };
+  if (std::ranges::all_of(saved.objects.services(), exists)) {
+    return {Code::kAlreadyExists,
+            "stack " + stack + " exists, with all the services that it had at " +
+                kit::DateText(InstantOf(saved.state)) +
+                "\nhint: --at chooses an earlier backup. Leave out --services to restore the "
+                "stack's volumes. `swarmctl stack history " +
+                base::ShellWord(stack) + "` lists its earlier releases"};
+  }
   job.OutliveClient();
-  SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request));
+  SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request, existing));
   job.Begin("creating the services");
-  SWARM_RETURN_IF_ERROR(StackBuilder(job, repository, good, saved).Deploy(stack));
+  SWARM_RETURN_IF_ERROR(StackBuilder(job, repository, good, saved).Deploy(stack, existing));
   job.Report("Stack " + stack + " is being deployed as it was at " +
              kit::DateText(InstantOf(saved.state)) + "; `swarmctl stack watch " +
              base::ShellWord(stack) + "` follows the release");

@@ -151,6 +151,17 @@ class StackTest(Rig):
         self.assertIn("still exists", self.ctl(*restore))
         self.assertEqual(self.inside("cat /a/row"), "newer")
 
+    def finish_half_a_stack(self):
+        self.deploy({"db": service("sleep 9999"), "web": service("sleep 9999", depends_on=["db"])}, "half")
+        self.ctl("backup", "run")
+        self.ctl("service", "rm", "half_web")
+        tasks = self.ctl("service", "ps", "-q", "half_db")
+        self.assertIn("Left service half_db", self.ctl("backup", "restore", "--stack", "half", "--services"))
+        self.ctl("stack", "watch", "half")
+        self.inside("true", "half_web")
+        self.assertEqual(self.ctl("service", "ps", "-q", "half_db"), tasks)
+        self.ctl("stack", "rm", "half")
+
     def outlive_the_client(self):
         self.inside("echo ruined > /a/row")
         self.ctl("service", "update", "shop_ledger", "--stop-signal", "SIGTERM",
@@ -210,6 +221,7 @@ class StackTest(Rig):
                     secrets={"word": {"file": "word"}})
         self.restore_folder_with_mounts()
         self.restore_removed_stack()
+        self.finish_half_a_stack()
         self.outlive_the_client()
         self.cancel()
         self.keep_the_last_policy()
