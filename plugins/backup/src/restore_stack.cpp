@@ -16,6 +16,7 @@
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/snapshot.pb.h"
 #include "volumes/stored_copies.h"
+#include "volumes/task_mounts.h"
 
 namespace swarm::backup {
 namespace {
@@ -55,15 +56,53 @@ Result<SavedStack> FindSavedStack(Job& job, const Repository& repository, const 
                     "volumes");
 }
 
-// Returns whether the volume no longer exists. Returns false when in doubt, because existing data
+std::vector<api::LocalVolume> SavedCopies(const SavedStack& saved) {
+  std::vector<api::LocalVolume> copies;
+  for (const pb::Resource& resource : saved.objects.resources()) {
+    api::LocalVolume copy;
+    if (resource.kind() == volumes::kCopyKind && resource.payload().UnpackTo(&copy) &&
+        copy.state() != api::LocalVolume::SET_ASIDE)
+      copies.push_back(std::move(copy));
+  }
+  return copies;
+}
+
+// Creates a deleted volume again if it had driver options. A restore by itself would create a plain
+// volume, whose files no task would see.
+Status CreateWithOptions(Job& job, const std::vector<api::LocalVolume>& saved,
+                         api::LocalVolume* target) {
+  const auto former = std::ranges::find_if(saved, [target](const api::LocalVolume& copy) {
+    return copy.volume().name() == target->volume().name() && copy.node_id() == target->node_id();
+  });
+  if (former == saved.end() || former->volume().options().empty() ||
+      target->volume().has_created_at())
+    return Status::Ok();
+  api::CreateLocalVolumeRequest request;
+  request.set_name(former->volume().name());
+  if (job.Read()->Get<pb::Node>(former->node_id())) request.set_node_id(former->node_id());
+  *request.mutable_options() = former->volume().options();
+  *request.mutable_labels() = former->volume().labels();
+  const auto channel = access::ChannelAs(job.shared().own, job.caller());
+  SWARM_ASSIGN_OR_RETURN(
+      *target, job.Call<api::LocalVolume>("/swarmd.v1.LocalVolumes/CreateLocalVolume", request,
+                                          channel.get()));
+  return Status::Ok();
+}
+
+// Returns whether the volume's files are gone. Returns false when in doubt, because existing data
 // may be newer than its backup.
 bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
   const std::string& name = wanted.volume().name();
   if (!IsReady(*job.Read(), wanted.node_id()) && job.Read()->Get<pb::Node>(wanted.node_id()))
     return false;
-  if (name.starts_with('/') && IsReady(*job.Read(), wanted.node_id())) {
-    const auto probe = ProbeFolder(job, wanted);
-    return probe && probe->state() == api::FolderProbe::MISSING;
+  // The folder to which a volume is bound keeps its files when the volume is deleted.
+  api::LocalVolume folder = wanted;
+  if (!name.starts_with('/'))
+    folder.mutable_volume()->set_name(volumes::BoundFolder(wanted.volume()));
+  if (!folder.volume().name().empty() && IsReady(*job.Read(), wanted.node_id())) {
+    const auto probe = ProbeFolder(job, folder);
+    return probe && (probe->state() == api::FolderProbe::MISSING ||
+                     (probe->state() == api::FolderProbe::FOLDER && !probe->has_files()));
   }
   return std::ranges::none_of(volumes::StoredCopies(*job.Read(), name), [](const auto& copy) {
     return copy.state() == api::LocalVolume::PRESENT;
@@ -71,10 +110,13 @@ bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
 }
 
 Status RestoreAbsentVolumes(Job& job, const api::BackupSettings& settings,
-                            const api::BackupRequest& request, const ServicesByName& existing) {
+                            const api::BackupRequest& request, const ServicesByName& existing,
+                            const std::vector<api::LocalVolume>& saved) {
   auto chosen = ChooseBackups(job, settings, request, false);
   if (chosen.status().code() == Code::kNotFound) return Status::Ok();
   SWARM_RETURN_IF_ERROR(chosen.status());
+  for (Restoration& one : *chosen)
+    SWARM_RETURN_IF_ERROR(CreateWithOptions(job, saved, &one.target));
   std::erase_if(*chosen, [&](const Restoration& one) {
     const auto exists = [&existing](const auto& claim) {
       return existing.contains(claim.service());
@@ -278,7 +320,8 @@ Status RestoreStack(Job& job, const api::BackupRequest& request) {
                 base::ShellWord(stack) + "` lists its earlier releases"};
   }
   job.OutliveClient();
-  SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request, existing));
+  const std::vector<api::LocalVolume> copies = SavedCopies(saved);
+  SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request, existing, copies));
   job.Begin("creating the services");
   SWARM_RETURN_IF_ERROR(StackBuilder(job, repository, good, saved).Deploy(stack, existing));
   job.Report("Stack " + stack + " is being deployed as it was at " +

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/shell_word.h"
 #include "base/strings.h"
 #include "kit/text.h"
 #include "volumes/stored_copies.h"
@@ -38,6 +39,33 @@ bool Exists(const Reader& store, const std::string& name) {
   return std::ranges::any_of(volumes::StoredCopies(store, name), [](const api::LocalVolume& copy) {
     return copy.state() != api::LocalVolume::SET_ASIDE || copy.volume().has_created_at();
   });
+}
+
+// Fails if the volume was deleted and had driver options, which its backup does not record.
+Status CheckNeedsNoOptions(const Reader& store, const Restoration& one) {
+  const std::string& name = one.target.volume().name();
+  if (!one.backup.of_machine() || one.backup.name() != name || name.starts_with('/') ||
+      Exists(store, name))
+    return Status::Ok();
+  return {Code::kFailedPrecondition,
+          "volume " + name +
+              " no longer exists, and had driver options, so its services would not see the "
+              "restored files\nhint: deploy its stack, and then run `swarmctl backup restore " +
+              base::ShellWord(name) + " --id " + one.backup.id() +
+              "`. Add --as NAME to restore into a plain volume instead"};
+}
+
+// Removes the volumes that cannot be restored, with a warning. Fails if no volume would be left.
+Status LeaveOutUnrestorable(Job& job, std::vector<Restoration>* chosen) {
+  std::vector<Status> refusals;
+  std::erase_if(*chosen, [&](const Restoration& one) {
+    Status status = CheckNeedsNoOptions(*job.Read(), one);
+    if (!status.ok()) refusals.push_back(status);
+    return !status.ok();
+  });
+  if (chosen->empty()) return CombineFailures(refusals);
+  for (const Status& refusal : refusals) job.Warn("not restored: " + refusal.message());
+  return Status::Ok();
 }
 
 Status RestoreTogether(Job& job, const Repository& repository, const std::vector<Restoration>& all,
@@ -169,6 +197,7 @@ Status RestoreFromBackup(Job& job, const api::BackupRequest& request) {
             volumes::DescribeData(target.volume().name()) +
                 " no longer exists\nhint: leave out --path, or make a new volume with --as"};
   }
+  SWARM_RETURN_IF_ERROR(LeaveOutUnrestorable(job, &chosen));
   job.OutliveClient();
   return RestoreAndReport(job, job.Open(settings), chosen, part);
 }

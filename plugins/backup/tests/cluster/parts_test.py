@@ -162,6 +162,20 @@ class StackTest(Rig):
         self.assertEqual(self.ctl("service", "ps", "-q", "half_db"), tasks)
         self.ctl("stack", "rm", "half")
 
+    def restore_volume_with_options(self):
+        shell("mkdir device")
+        options = {"type": "none", "o": "bind", "device": str(Path("device").resolve())}
+        self.deploy({"db": service("sleep 9999", ["a:/a"])}, "bound", volumes={"a": {"driver_opts": options}})
+        self.inside("echo saved > /a/row", "bound_db")
+        self.ctl("backup", "run")
+        for change, row in ("echo newer > device/row", "newer"), ("rm -r device", "saved"):
+            self.ctl("stack", "rm", "bound", "--volumes")
+            shell(change)
+            self.assertIn("had driver options", self.ctl("backup", "restore", "bound_a", code=255))
+            self.ctl("backup", "restore", "--stack", "bound", "--services")
+            self.assertEqual(self.inside("cat /a/row", "bound_db"), row)
+        self.ctl("stack", "rm", "bound", "--volumes")
+
     def outlive_the_client(self):
         self.inside("echo ruined > /a/row")
         self.ctl("service", "update", "shop_ledger", "--stop-signal", "SIGTERM",
@@ -222,6 +236,7 @@ class StackTest(Rig):
         self.restore_folder_with_mounts()
         self.restore_removed_stack()
         self.finish_half_a_stack()
+        self.restore_volume_with_options()
         self.outlive_the_client()
         self.cancel()
         self.keep_the_last_policy()
