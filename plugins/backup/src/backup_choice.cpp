@@ -7,6 +7,7 @@
 #include "base/shell_word.h"
 #include "base/strings.h"
 #include "kit/text.h"
+#include "slot_volumes.h"
 #include "swarm/times.h"
 #include "volumes/task_mounts.h"
 #include "volumes/writers.h"
@@ -75,11 +76,39 @@ Result<std::vector<Restoration>> ChooseById(const History& all, const Items& ite
   return chosen;
 }
 
+// Returns whether `item` is the successor of `former`: see slot_volumes.h.
+bool Succeeds(const Reader& store, const Item& item, const Item& former) {
+  return AreOfOneSlot(item.name(), former.name()) && IsOfExistingSlot(store, item.copy) &&
+         IsOfRemovedSlot(store, former.copy) &&
+         (item.copy.volume().slot().number() != 0 || item.copy.node_id() == former.copy.node_id());
+}
+
+// Like RestorationOf, but a successor without a backup gets the backup of its slot's former volume.
+Result<Restoration> OwnOrInherited(const Reader& store, const History& good, const Items& requested,
+                                   const Item& item) {
+  auto found = RestorationOf(good, item);
+  // Deleted volumes come last in `requested`, the newest first. They are preferred, because a
+  // former volume that still exists may be the leftover of a much earlier restore.
+  for (const bool is_deleted : {true, false}) {
+    for (const Item& former : requested) {
+      if (!found.ok() && former.copy.volume().has_created_at() != is_deleted &&
+          Succeeds(store, item, former))
+        found = RestorationOf(good, former);
+    }
+  }
+  if (found.ok()) found->target = item.copy;
+  return found;
+}
+
 std::vector<Restoration> ChooseNewest(Job& job, const History& good, const Items& items,
                                       const api::BackupRequest& request) {
   std::vector<Restoration> chosen;
-  for (const Item& item : RequestedItems(items, good, request)) {
-    const auto found = RestorationOf(good, item);
+  const ViewPtr view = job.Read();
+  const Items requested = RequestedItems(items, good, request);
+  for (const Item& item : requested) {
+    const auto succeeds = [&](const Item& other) { return Succeeds(*view, other, item); };
+    if (std::ranges::any_of(requested, succeeds)) continue;
+    const auto found = OwnOrInherited(*view, good, requested, item);
     const Status usable =
         found.ok() && request.name().empty() ? CheckHasFiles(*found) : found.status();
     if (usable.ok()) chosen.push_back(*found);

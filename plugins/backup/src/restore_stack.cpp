@@ -13,6 +13,7 @@
 #include "rollout/rollback.h"
 #include "service/image_pins.h"
 #include "service/release_records.h"
+#include "slot_volumes.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/snapshot.pb.h"
 #include "volumes/stored_copies.h"
@@ -115,6 +116,13 @@ Status RestoreAbsentVolumes(Job& job, const api::BackupSettings& settings,
   auto chosen = ChooseBackups(job, settings, request, false);
   if (chosen.status().code() == Code::kNotFound) return Status::Ok();
   SWARM_RETURN_IF_ERROR(chosen.status());
+  // No task would mount these volumes again. WarnOfSlotVolumes says how to get their files back.
+  std::erase_if(*chosen, [&saved](const Restoration& one) {
+    return std::ranges::any_of(saved, [&one](const api::LocalVolume& copy) {
+      return copy.volume().has_slot() &&
+             AreOfOneSlot(copy.volume().name(), one.target.volume().name());
+    });
+  });
   for (Restoration& one : *chosen)
     SWARM_RETURN_IF_ERROR(CreateWithOptions(job, saved, &one.target));
   std::erase_if(*chosen, [&](const Restoration& one) {
@@ -127,6 +135,32 @@ Status RestoreAbsentVolumes(Job& job, const api::BackupSettings& settings,
     return true;
   });
   return chosen->empty() ? Status() : RestoreAndReport(job, job.Open(settings), *chosen, "");
+}
+
+// Warns of each anonymous volume of `service` whose files are retained or in a backup. The warning
+// names the new volume if the service's task starts before `deadline`.
+void WarnOfSlotVolumes(Job& job, const History& good, const std::vector<api::LocalVolume>& saved,
+                       const pb::Service& service, SteadyTime deadline) {
+  for (const api::LocalVolume& former : saved) {
+    if (former.volume().slot().service_id() != service.id()) continue;
+    const std::string& name = former.volume().name();
+    const Backup* backup = NewestOf(good, name, former.node_id(), true);
+    // A retained volume may be newer than its backup.
+    const bool is_retained =
+        IsReady(*job.Read(), former.node_id()) &&
+        std::ranges::any_of(volumes::StoredCopies(*job.Read(), name), [&former](const auto& copy) {
+          return copy.node_id() == former.node_id() && copy.volume().has_created_at();
+        });
+    if (!is_retained &&
+        (backup == nullptr || backup->kind() != Backup::VOLUME || backup->file_bytes() == 0))
+      continue;
+    job.Begin("waiting for the new volume of " + NameOf(service));
+    while (SuccessorOf(*job.Read(), former).empty() &&
+           job.shared().component.SteadyNow() < deadline) {
+      if (!job.Sleep(std::chrono::milliseconds(200)).ok()) break;
+    }
+    job.Warn(SuccessorWarning(*job.Read(), former, is_retained ? "" : backup->id()));
+  }
 }
 
 // Deploys a saved stack again. Missing networks, secrets and configs are created first, and get new
@@ -327,6 +361,10 @@ Status RestoreStack(Job& job, const api::BackupRequest& request) {
   job.Report("Stack " + stack + " is being deployed as it was at " +
              kit::DateText(InstantOf(saved.state)) + "; `swarmctl stack watch " +
              base::ShellWord(stack) + "` follows the release");
+  const SteadyTime deadline = job.shared().component.SteadyNow() + std::chrono::seconds(20);
+  for (const pb::Service& service : saved.objects.services()) {
+    if (!exists(service)) WarnOfSlotVolumes(job, good, copies, service, deadline);
+  }
   return Status::Ok();
 }
 

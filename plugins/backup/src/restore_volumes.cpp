@@ -5,6 +5,7 @@
 #include "base/shell_word.h"
 #include "base/strings.h"
 #include "kit/text.h"
+#include "slot_volumes.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
 #include "volumes/writers.h"
@@ -199,7 +200,13 @@ Status RestoreFromBackup(Job& job, const api::BackupRequest& request) {
   }
   SWARM_RETURN_IF_ERROR(LeaveOutUnrestorable(job, &chosen));
   job.OutliveClient();
-  return RestoreAndReport(job, job.Open(settings), chosen, part);
+  SWARM_RETURN_IF_ERROR(RestoreAndReport(job, job.Open(settings), chosen, part));
+  if (!new_name.empty() || !part.empty()) return Status::Ok();
+  const ViewPtr view = job.Read();
+  for (const Restoration& one : chosen) {
+    if (IsOfRemovedSlot(*view, one.target)) job.Warn(SuccessorWarning(*view, one.target, ""));
+  }
+  return Status::Ok();
 }
 
 Status ExportBackup(Job& job, const api::BackupRequest& request) {

@@ -2,6 +2,7 @@
 """Backups cost what has changed, and people get back the part that they need."""
 import contextlib
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -176,6 +177,24 @@ class StackTest(Rig):
             self.assertEqual(self.inside("cat /a/row", "bound_db"), row)
         self.ctl("stack", "rm", "bound", "--volumes")
 
+    def restore_anonymous_volume(self):
+        services = {"db": service("sleep 9999", ["/a"])}
+        self.deploy(services, "anon")
+        self.inside("echo saved > /a/row", "anon_db")
+        self.ctl("backup", "run")
+        self.inside("echo newer > /a/row", "anon_db")
+        for flags in (), ("--volumes",):
+            self.ctl("stack", "rm", "anon", *flags)
+            warning = self.attempt("backup", "restore", "--stack", "anon", "--services").stderr.decode()
+            self.ctl(*re.search("starts empty.*`swarmctl (.*?)`", warning)[1].split())
+            self.assertEqual(self.inside("cat /a/row", "anon_db"), "newer")
+            self.ctl("backup", "run")
+        self.ctl("stack", "rm", "anon", "--volumes")
+        self.deploy(services, "anon")
+        until(lambda: self.attempt("backup", "restore", "--stack", "anon").stdout.count(b" as anon_db") == 1)
+        self.assertEqual(self.inside("cat /a/row", "anon_db"), "newer")
+        self.ctl("stack", "rm", "anon", "--volumes")
+
     def outlive_the_client(self):
         self.inside("echo ruined > /a/row")
         self.ctl("service", "update", "shop_ledger", "--stop-signal", "SIGTERM",
@@ -237,6 +256,7 @@ class StackTest(Rig):
         self.restore_removed_stack()
         self.finish_half_a_stack()
         self.restore_volume_with_options()
+        self.restore_anonymous_volume()
         self.outlive_the_client()
         self.cancel()
         self.keep_the_last_policy()
