@@ -147,12 +147,16 @@ ItemsByName StoredItems(const Reader& store) {
   return items;
 }
 
-std::string WhyUnreachable(const Reader& store, const Item& item, bool asked_for) {
+std::string WhyUnreachable(const Reader& store, const api::BackupSettings& settings,
+                           const Item& item, bool asked_for) {
   const api::NodeVolume& volume = item.copy.volume();
   const auto node = store.Get<pb::Node>(item.copy.node_id());
   if (item.dumper) return "";
   if (node && !node->description().engine().labels().contains(std::string(volumes::kServedLabel)))
     return "its node gives no access to its volumes";
+  if (node && node->role() == pb::MANAGER && ContainsRepository(volume, settings))
+    return "it contains the backup repository; move the repository, and run `swarmctl backup "
+           "enable` with the new path";
   if (item.status.is_file()) return "it is a single file; mount its folder instead";
   if (!volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
       (item.copy.state() == LocalVolume::PRESENT && volume.path().empty()))
@@ -278,8 +282,9 @@ void ApplyPolicies(const Reader& store, const api::BackupSettings& settings, Wal
     item->not_covered =
         item->disposable ? "it is disposable" : "the label swarm.backup=false leaves it out";
   } else if (!item->copy.node_id().empty()) {
-    item->not_covered = WhyUnreachable(
-        store, *item, std::ranges::count(policies, std::optional(true), &Policy::enabled) > 0);
+    item->not_covered =
+        WhyUnreachable(store, settings, *item,
+                       std::ranges::count(policies, std::optional(true), &Policy::enabled) > 0);
   }
   if (!item->not_covered.empty()) return;
   const auto usual_keep = Retention::Parse(settings.keep());
@@ -370,6 +375,13 @@ bool Mounts(const pb::Mount& mount, const Item& item) {
   if (placeholder == std::string::npos) return source == item.name();
   return item.name().starts_with(source.substr(0, placeholder)) &&
          item.name().ends_with(source.substr(source.rfind('}') + 1));
+}
+
+bool ContainsRepository(const api::NodeVolume& volume, const api::BackupSettings& settings) {
+  const std::string& address = settings.repository().address();
+  const std::string& folder = volume.name().starts_with('/') ? volume.name() : volume.path();
+  return address.starts_with('/') && !folder.empty() &&
+         (volumes::CleanPath(address) + "/").starts_with(volumes::CleanPath(folder) + "/");
 }
 
 bool MatchesRequest(const Item& item, const api::BackupRequest& request) {

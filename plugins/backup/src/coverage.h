@@ -55,6 +55,9 @@ Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallT
 std::vector<Items> GroupsOf(const Items& items);
 // Returns whether `mount` refers to the item.
 bool Mounts(const pb::Mount& mount, const Item& item);
+// Returns whether the repository is a folder of the managers, and is at or below the volume's path.
+// Symbolic links are not followed.
+bool ContainsRepository(const api::NodeVolume& volume, const api::BackupSettings& settings);
 bool MatchesRequest(const Item& item, const api::BackupRequest& request);
 cron::Zone ZoneOf(const api::BackupSettings& settings);
 std::string StackOf(const pb::Service& service);

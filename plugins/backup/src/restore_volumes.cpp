@@ -56,11 +56,27 @@ Status CheckNeedsNoOptions(const Reader& store, const Restoration& one) {
               "`. Add --as NAME to restore into a plain volume instead"};
 }
 
+// Fails if the restore would replace the repository by its older self. The folder of a lost worker
+// counts too, because it may be restored on a manager.
+Status CheckSparesRepository(const Reader& store, const api::LocalVolume& target) {
+  SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(store));
+  if (!ContainsRepository(target.volume(), settings) ||
+      (IsReady(store, target.node_id()) &&
+       store.Get<pb::Node>(target.node_id())->role() != pb::MANAGER))
+    return Status::Ok();
+  return {Code::kFailedPrecondition,
+          volumes::DescribeData(target.volume().name()) +
+              " contains the backup repository, so a restore would remove the later backups\nhint: "
+              "`swarmctl backup export " +
+              base::ShellWord(target.volume().name()) + " FILE` exports its files"};
+}
+
 // Removes the volumes that cannot be restored, with a warning. Fails if no volume would be left.
 Status LeaveOutUnrestorable(Job& job, std::vector<Restoration>* chosen) {
   std::vector<Status> refusals;
   std::erase_if(*chosen, [&](const Restoration& one) {
     Status status = CheckNeedsNoOptions(*job.Read(), one);
+    if (status.ok()) status = CheckSparesRepository(*job.Read(), one.target);
     if (!status.ok()) refusals.push_back(status);
     return !status.ok();
   });
@@ -103,6 +119,7 @@ Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<
     first.set_part(part);
   for (const Restoration& one : all) {
     SWARM_RETURN_IF_ERROR(CheckHasFiles(one));
+    SWARM_RETURN_IF_ERROR(CheckSparesRepository(*job.Read(), one.target));
     api::LocalVolume& target = *first.add_restored();
     target.mutable_volume()->set_name(one.target.volume().name());
     if (part.empty())
@@ -191,6 +208,7 @@ Status RestoreFromBackup(Job& job, const api::BackupRequest& request) {
       return {Code::kAlreadyExists,
               "volume " + new_name + " exists already\nhint: give --as a new name"};
     }
+    target.clear_volume();
     target.mutable_volume()->set_name(new_name);
     if (job.is_admin() && !new_name.starts_with(target.stack() + "_")) target.clear_stack();
   } else if (!part.empty() && !Exists(*job.Read(), target.volume().name())) {

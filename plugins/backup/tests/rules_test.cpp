@@ -12,6 +12,7 @@
 #include "swarm/times.h"
 #include "verify.h"
 #include "volumes/file_list.h"
+#include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::backup {
@@ -267,6 +268,31 @@ TEST(BackupCoverage, ADumpIsExtraIfItsServiceAlsoWritesASharedVolume) {
     if (item.dumper) dumps.push_back(item.name());
   }
   EXPECT_THAT(dumps, ElementsAre("app.dump"));
+}
+
+TEST(BackupCoverage, AManagersFolderThatContainsTheRepositoryIsNotSaved) {
+  fakes::World world;
+  constexpr kit::Records<api::LocalVolume> kCopies(
+      {.kind = volumes::kCopyKind, .prefix = "copy-", .description = "copies"});
+  for (const std::string id : {"manager", "worker"}) {
+    world.AddNode(id, [&id](pb::Node& node) {
+      node.set_role(id == "manager" ? pb::MANAGER : pb::WORKER);
+      (*node.mutable_description()->mutable_engine()->mutable_labels())[std::string(
+          volumes::kServedLabel)] = "1";
+    });
+    for (const std::string path : {"/sh", "/shop"}) {
+      auto copy = FromText<api::LocalVolume>("node_id: '" + id + "' volume { kind: FOLDER }");
+      copy.mutable_volume()->set_name(path);
+      copy.mutable_volume()->set_path(path);
+      world.Write([&](Transaction& tx) { return kCopies.Put(tx, id + path.substr(1), copy); });
+    }
+  }
+  const auto settings = FromText<api::BackupSettings>("repository { address: '/shop//backups/' }");
+  std::vector<std::string> not_covered;
+  for (const Item& item : CoverageOf(*world.view(), settings, {})) {
+    if (!item.not_covered.empty()) not_covered.push_back(item.copy.node_id() + item.name());
+  }
+  EXPECT_THAT(not_covered, ElementsAre("manager/shop"));
 }
 
 TEST(BackupProblems, AnOverdueBackupIsAProblemWithoutAnyFailure) {
