@@ -5,6 +5,7 @@
 #include "access/volume_owner.h"
 #include "last_policy.h"
 #include "project/labels.h"
+#include "service/release_records.h"
 #include "swarm/times.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
@@ -327,6 +328,13 @@ std::string Item::Describe() const {
 cron::Zone ZoneOf(const api::BackupSettings& settings) {
   const auto zone = cron::Zone::Find(settings.zone());
   return zone.ok() ? *zone : cron::Zone();
+}
+
+std::int64_t LastReleaseMs(const Reader& store, const std::string& stack) {
+  WallTime last;
+  for (const auto& release : services::kReleases.List(store, services::ReleaseKeyPrefix(stack)))
+    last = std::max<WallTime>(last, ToWallTime(release.value.created_at()));
+  return last.time_since_epoch() / std::chrono::milliseconds(1);
 }
 
 bool IsReady(const Reader& store, const std::string& node_id) {

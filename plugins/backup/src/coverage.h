@@ -61,6 +61,8 @@ bool ContainsRepository(const api::NodeVolume& volume, const api::BackupSettings
 bool MatchesRequest(const Item& item, const api::BackupRequest& request);
 cron::Zone ZoneOf(const api::BackupSettings& settings);
 std::string StackOf(const pb::Service& service);
+// Returns when the stack's newest release began, in milliseconds since 1970, or 0.
+std::int64_t LastReleaseMs(const Reader& store, const std::string& stack);
 bool IsReady(const Reader& store, const std::string& node_id);
 
 }  // namespace swarm::backup

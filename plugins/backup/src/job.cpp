@@ -43,6 +43,7 @@ Backup Job::NewBackup(Backup::Kind kind, const Item& item) const {
   backup.mutable_schedules()->Assign(item.schedules.begin(), item.schedules.end());
   backup.set_by_deployer(!is_admin());
   backup.set_of_machine(item.is_of_machine());
+  backup.set_released_ms(LastReleaseMs(*Read(), item.copy.stack()));
   return backup;
 }
 

@@ -141,6 +141,19 @@ void FindLaterVolumes(const Reader& store, const History& good, const Backup& st
   }
 }
 
+// Finds the stacks whose volumes were saved during a release that the saved state lacks.
+void FindLostReleases(const History& good, const Backup& state, std::vector<std::string>* missing) {
+  std::set<std::string> stacks;
+  for (auto backup = good.rbegin(); backup != good.rend(); ++backup) {
+    if (backup->released_ms() <= state.instant_ms() || !stacks.insert(backup->stack()).second)
+      continue;
+    missing->push_back("the release of stack " + backup->stack() + " of " +
+                       kit::DateText(WallTime(std::chrono::milliseconds(backup->released_ms()))) +
+                       " is newer than the saved state of the cluster, but the backup of " +
+                       backup->name() + " has that release's data; deploy the stack again");
+  }
+}
+
 void FindUnplacedServices(const Reader& store, std::vector<std::string>* missing) {
   const auto nodes = store.Find<pb::Node>(By::All()).value();
   const auto services = store.Find<pb::Service>(By::All()).value();
@@ -228,6 +241,7 @@ Status ContinueRecovery(Job& job) {
       recovery->clear_paused_node();
     }
     FindLaterVolumes(*job.Read(), good, recovery->state(), &missing);
+    FindLostReleases(good, recovery->state(), &missing);
     FindUnplacedServices(*job.Read(), &missing);
   } else {
     missing.push_back(all.status().message());

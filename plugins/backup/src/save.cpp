@@ -74,6 +74,31 @@ Result<WallTime> SaveState(Job& job, const Repository& repository, const History
   return InstantOf(saved);
 }
 
+// Saves the state if a stack of `groups` has a release that the last saved state lacks. A recovery
+// would otherwise run the former release on the later release's data. A failure is only a warning,
+// because the volumes are saved.
+Status SaveStateAfterRelease(Job& job, const Repository& repository,
+                             const api::BackupSettings& settings, const History& history,
+                             const std::vector<Items>& groups) {
+  const History good = GoodBackups(history);
+  const Backup* last = NewestOf(good, kStateName, "", true);
+  const ViewPtr view = job.Read();
+  const auto has_later_release = [&](const Item& item) {
+    return LastReleaseMs(*view, item.copy.stack()) > (last != nullptr ? last->instant_ms() : 0);
+  };
+  if (groups.back().front().is_state() || std::ranges::none_of(groups, [&](const Items& group) {
+        return std::ranges::any_of(group, has_later_release);
+      }))
+    return Status::Ok();
+  const Item state = CoverageOf(*view, settings, job.Now()).back();
+  const Result<WallTime> outcome = SaveState(job, repository, history, state);
+  if (!outcome.ok()) {
+    job.Warn("the cluster's state with the newest release was not saved" +
+             (job.is_admin() ? ": " + outcome.status().message() : ""));
+  }
+  return job.Record({state}, &api::BackupStatus::mutable_saved, outcome);
+}
+
 Status SaveGroups(Job& job, const api::BackupSettings& settings, const std::vector<Items>& groups) {
   const Repository repository = job.Open(settings);
   // Open the repository first, so that no task is paused if it is unreachable.
@@ -100,6 +125,8 @@ Status SaveGroups(Job& job, const api::BackupSettings& settings, const std::vect
     if (history.ok() && group.front().is_state())
       SWARM_RETURN_IF_ERROR(RemoveExpired(job, repository, settings, group.front()));
   }
+  if (history.ok() && failures.size() < groups.size())
+    SWARM_RETURN_IF_ERROR(SaveStateAfterRelease(job, repository, settings, *history, groups));
   return history.ok() ? CombineFailures(failures)
                       : history.status().WithContext("nothing was saved");
 }

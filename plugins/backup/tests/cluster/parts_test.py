@@ -272,6 +272,9 @@ class GenerationsTest(Rig):
         self.deploy({"ledger": service("sleep 9999", ["a:/a"])})
         self.inside("echo first > /a/row")
         self.ctl("backup", "run")
+        self.deploy({"ledger": service("sleep 9999", ["a:/a"], environment={"RELEASE": "2"})})
+        self.assertIn("cluster's state", self.ctl("backup", "run", "shop_a"))
+        self.assertNotIn("cluster's state", self.ctl("backup", "run", "shop_a"))
         shell("mv store/repo original")
         origin = "--from-repo", "original", "--from-password-file", "swarm-backup.key"
         for words in ("init",), ("copy", *origin), ("tag", "--add", "copied"):
@@ -280,6 +283,9 @@ class GenerationsTest(Rig):
         recovered = self.ctl("init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key",
                              at=2)
         self.assertRegex(recovered, r"(?s)image \S*box:1.*volume shop_a")
+        self.manager = 2
+        self.assertEqual(self.inside("echo $RELEASE"), "2")
+        self.manager = 1
         self.inside("echo stale > /a/row")
         self.ctl("backup", "run", "shop_a")
         self.assertIn(b"does not have their data", self.attempt("backup", "resume", at=2).stderr)
@@ -293,6 +299,15 @@ class GenerationsTest(Rig):
         self.assertEqual(self.inside("cat /a/row"), "stale")
         self.ctl("backup", "run")
         self.ctl("backup", "verify")
+        self.lose_a_release()
+
+    def lose_a_release(self):
+        self.deploy({"ledger": service("sleep 9999", ["a:/a"], environment={"RELEASE": "3"})})
+        self.ctl("backup", "run", "shop_a")
+        subprocess.check_call(self.restic("forget", self.ids("(cluster)")[-1]), stdout=subprocess.DEVNULL)
+        self.add_host(3)
+        self.assertIn("has that release's data", self.ctl(
+            "init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key", at=3, code=255))
 
 
 if __name__ == "__main__":
