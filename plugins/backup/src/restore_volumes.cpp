@@ -1,9 +1,12 @@
 #include "restore_volumes.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 
 #include "base/shell_word.h"
 #include "base/strings.h"
+#include "jobs/scheduled.h"
 #include "kit/text.h"
 #include "slot_volumes.h"
 #include "volumes/stored_copies.h"
@@ -178,6 +181,27 @@ Status RestoreAndReport(Job& job, const Repository& repository, std::vector<Rest
   return Status::Ok();
 }
 
+std::vector<std::string> MigrationWarnings(const Reader& store,
+                                           const std::vector<Restoration>& all) {
+  std::vector<std::string> warnings;
+  const auto services = store.Find<pb::Service>(By::All()).value();
+  for (const ServicePtr& service : services) {
+    if (!jobs::RunsOnce(service->spec()) || StackOf(*service).empty()) continue;
+    const auto undone = std::ranges::find_if(all, [&service](const Restoration& one) {
+      return one.target.stack() == StackOf(*service) &&
+             ToWallTime(service->job_status().last_execution()) > InstantOf(one.backup);
+    });
+    if (undone == all.end()) continue;
+    const std::string& name = service->spec().annotations().name();
+    warnings.push_back(absl::StrCat(
+        "the migration ", name, " ran after the backup of ", undone->backup.name(),
+        " was made; if the running release needs its changes to the restored data, run `swarmctl "
+        "service restart ",
+        name, " --wait`"));
+  }
+  return warnings;
+}
+
 Status ListBackups(Job& job, const api::ListBackupsRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
   SWARM_ASSIGN_OR_RETURN(History all, VisibleBackups(job, job.Open(settings)));
@@ -224,6 +248,7 @@ Status RestoreFromBackup(Job& job, const api::BackupRequest& request) {
   for (const Restoration& one : chosen) {
     if (IsOfRemovedSlot(*view, one.target)) job.Warn(SuccessorWarning(*view, one.target, ""));
   }
+  for (const std::string& warning : MigrationWarnings(*view, chosen)) job.Warn(warning);
   return Status::Ok();
 }
 

@@ -14,6 +14,10 @@ Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<
 Status RestoreAndReport(Job& job, const Repository& repository, std::vector<Restoration> all,
                         const std::string& part);
 
+// Returns a warning for each migration of a restored volume's stack that ran after the backup.
+std::vector<std::string> MigrationWarnings(const Reader& store,
+                                           const std::vector<Restoration>& all);
+
 Status ListBackups(Job& job, const api::ListBackupsRequest& request);
 Status RestoreFromBackup(Job& job, const api::BackupRequest& request);
 Status ExportBackup(Job& job, const api::BackupRequest& request);

@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "fakes/world.h"
 #include "problems.h"
+#include "restore_volumes.h"
 #include "stored.h"
 #include "swarm/times.h"
 #include "verify.h"
@@ -293,6 +294,22 @@ TEST(BackupCoverage, AManagersFolderThatContainsTheRepositoryIsNotSaved) {
     if (!item.not_covered.empty()) not_covered.push_back(item.copy.node_id() + item.name());
   }
   EXPECT_THAT(not_covered, ElementsAre("manager/shop"));
+}
+
+TEST(BackupRestore, WarnsOfAMigrationThatRanAfterTheBackup) {
+  fakes::World world;
+  for (const std::string stack : {"shop", "blog"}) {
+    world.AddService(stack + "_migrate", 1, [&stack](pb::Service& job) {
+      job.mutable_spec()->mutable_replicated_job();
+      (*job.mutable_spec()->mutable_annotations()->mutable_labels())[access::kStackLabel] = stack;
+      SetTimestamp(InstantOf(BackupAtHour("", 2)),
+                   job.mutable_job_status()->mutable_last_execution());
+    });
+  }
+  const auto target = FromText<api::LocalVolume>("stack: 'shop'");
+  EXPECT_THAT(MigrationWarnings(*world.view(), {{BackupAtHour("shop_data", 1), target}}),
+              ElementsAre(HasSubstr("`swarmctl service restart shop_migrate --wait`")));
+  EXPECT_TRUE(MigrationWarnings(*world.view(), {{BackupAtHour("shop_data", 3), target}}).empty());
 }
 
 TEST(BackupProblems, AnOverdueBackupIsAProblemWithoutAnyFailure) {
