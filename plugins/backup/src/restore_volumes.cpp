@@ -45,6 +45,29 @@ bool Exists(const Reader& store, const std::string& name) {
   });
 }
 
+// Returns whether `part` is a SQLite database in WAL mode, whose last changes are in another file.
+bool HasWriteAheadLog(const Repository& repository, const Backup& backup, const std::string& part) {
+  // See https://www.sqlite.org/fileformat.html#the_database_header.
+  constexpr std::string_view kMagic("SQLite format 3\0", 16);
+  constexpr std::size_t kWriteVersionAt = 18;
+  std::string start;
+  const Sink read_start = [&start](std::string_view data) {
+    start += data;
+    return start.size() > kWriteVersionAt ? Status(Code::kCancelled, "the header is read")
+                                          : Status();
+  };
+  // The caller's own read reports any real error.
+  if (!part.empty())
+    (void)repository.Read(backup, read_start, {.path = part, .unwraps_file = true});
+  return start.size() > kWriteVersionAt && start.starts_with(kMagic) && start[kWriteVersionAt] == 2;
+}
+
+std::string WriteAheadLogText(const std::string& part) {
+  const std::string path = kit::PrintableLine(part, 200);
+  return path + " is a SQLite database whose last changes may be in " + path +
+         "-wal\nhint: give --path the database's folder, or leave out --path";
+}
+
 // Fails if the volume was deleted and had driver options, which its backup does not record.
 Status CheckNeedsNoOptions(const Reader& store, const Restoration& one) {
   const std::string& name = one.target.volume().name();
@@ -241,6 +264,8 @@ Status RestoreFromBackup(Job& job, const api::BackupRequest& request) {
                 " no longer exists\nhint: leave out --path, or make a new volume with --as"};
   }
   SWARM_RETURN_IF_ERROR(LeaveOutUnrestorable(job, &chosen));
+  if (HasWriteAheadLog(job.Open(settings), chosen.front().backup, part))
+    return {Code::kFailedPrecondition, WriteAheadLogText(part)};
   job.OutliveClient();
   SWARM_RETURN_IF_ERROR(RestoreAndReport(job, job.Open(settings), chosen, part));
   if (!new_name.empty() || !part.empty()) return Status::Ok();
@@ -257,6 +282,7 @@ Status ExportBackup(Job& job, const api::BackupRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const auto chosen, ChooseBackups(job, settings, request, true));
   SWARM_ASSIGN_OR_RETURN(const std::string part, PartOf(request, chosen.front()));
   const Backup& backup = chosen.front().backup;
+  if (HasWriteAheadLog(job.Open(settings), backup, part)) job.Warn(WriteAheadLogText(part));
   job.Begin("reading the backup of " + backup.name(), part.empty() ? backup.file_bytes() : 0);
   const Sink send = [&job](std::string_view data) {
     api::BackupProgress message;

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import re
+import sqlite3
 import subprocess
 from pathlib import Path
 
@@ -82,6 +83,14 @@ class FilesTest(Rig):
         undo = "volume", "copy", "shop_a.replaced-part-1", "shop_a", "--replace", "--stop"
         self.assertIn("only one path", self.ctl(*undo, code=255))
 
+    def refuse_half_a_database(self):
+        with contextlib.closing(sqlite3.connect(self.folder_of("shop_a") / "app.db")) as database:
+            database.executescript("pragma journal_mode=wal; create table orders(item)")
+            self.ctl("backup", "run", "shop_a")
+        self.assertIn("app.db-wal", self.ctl("backup", "restore", "shop_a", "--path", "app.db", code=255))
+        exported = self.attempt("backup", "export", "shop_a", "-", "--path", "app.db")
+        self.assertIn(b"app.db-wal", exported.stderr)
+
     def lose_the_node_meanwhile(self):
         self.inside("head -c 200000000 /dev/urandom > /a/huge")
         client = subprocess.Popen(self.words("backup", "run", "shop_a", at=1), stderr=subprocess.PIPE)
@@ -117,6 +126,7 @@ class FilesTest(Rig):
         self.keep_odd_files()
         self.send_only_changes()
         self.restore_parts()
+        self.refuse_half_a_database()
         self.rename_a_tree()
         self.lose_the_node_meanwhile()
         self.follow_a_rename()
