@@ -63,7 +63,9 @@ Result<NodePtr> NewHomeOf(const Reader& store, const Copies& lost, const Copies&
     return Status(Code::kFailedPrecondition,
                   "no node can hold the replacement of " + Describe(lost.front()) +
                       "\nhint: add or label a node so that it meets the constraints of the "
-                      "volume's services, and has no such volume yet");
+                      "volume's services, and has no such volume yet. `swarmctl volume rm " +
+                      NameOf(lost.front()) +
+                      " --node NODE` deletes a node's own volume of that name");
   }
   const std::string beside = NodeOfOtherVolumes(store, lost.front());
   return *std::ranges::min_element(nodes, {}, [&](const NodePtr& node) {
@@ -83,7 +85,8 @@ Copy StagingFor(const Reader& store, const Copy& target, const Plan& plan, WallT
       target.volume().kind() != NodeVolume::NAMED || !target.volume().options().empty();
   if (is_for_admins) {
     stem = (IsFolder(target) ? "folder" : "volume-") + stem;
-    std::ranges::replace_if(stem, [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
+    std::ranges::replace_if(
+        stem, [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
   }
   Copy staged = NewCopy("", *NodeOf(store, target), Copy::SET_ASIDE);
   for (int number = 1; NameOf(staged).empty(); ++number) {
