@@ -68,6 +68,17 @@ std::vector<api::LocalVolume> SavedCopies(const SavedStack& saved) {
   return copies;
 }
 
+// Returns the host folder that has the copy's files, or "" for a plain volume.
+std::string FolderOf(const api::LocalVolume& copy) {
+  const std::string& name = copy.volume().name();
+  return name.starts_with('/') ? name : volumes::BoundFolder(copy.volume());
+}
+
+std::optional<api::FolderProbe> ProbeFolderOf(Job& job, api::LocalVolume copy) {
+  copy.mutable_volume()->set_name(FolderOf(copy));
+  return ProbeFolder(job, copy);
+}
+
 // Creates a deleted volume again if it had driver options. A restore by itself would create a plain
 // volume, whose files no task would see.
 Status CreateWithOptions(Job& job, const std::vector<api::LocalVolume>& saved,
@@ -78,6 +89,16 @@ Status CreateWithOptions(Job& job, const std::vector<api::LocalVolume>& saved,
   if (former == saved.end() || former->volume().options().empty() ||
       target->volume().has_created_at())
     return Status::Ok();
+  // A missing folder is not created, because its disk may not be mounted.
+  const auto probe =
+      IsReady(*job.Read(), former->node_id()) ? ProbeFolderOf(job, *former) : std::nullopt;
+  if (probe && probe->state() == api::FolderProbe::MISSING) {
+    return {
+        Code::kFailedPrecondition,
+        "volume " + former->volume().name() + " is bound to the folder " + FolderOf(*former) +
+            ", which node " + former->hostname() +
+            " does not have\nhint: mount its disk or create the folder, and repeat the command"};
+  }
   api::CreateLocalVolumeRequest request;
   request.set_name(former->volume().name());
   if (job.Read()->Get<pb::Node>(former->node_id())) request.set_node_id(former->node_id());
@@ -97,11 +118,8 @@ bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
   if (!IsReady(*job.Read(), wanted.node_id()) && job.Read()->Get<pb::Node>(wanted.node_id()))
     return false;
   // The folder to which a volume is bound keeps its files when the volume is deleted.
-  api::LocalVolume folder = wanted;
-  if (!name.starts_with('/'))
-    folder.mutable_volume()->set_name(volumes::BoundFolder(wanted.volume()));
-  if (!folder.volume().name().empty() && IsReady(*job.Read(), wanted.node_id())) {
-    const auto probe = ProbeFolder(job, folder);
+  if (!FolderOf(wanted).empty() && IsReady(*job.Read(), wanted.node_id())) {
+    const auto probe = ProbeFolderOf(job, wanted);
     return probe && (probe->state() == api::FolderProbe::MISSING ||
                      (probe->state() == api::FolderProbe::FOLDER && !probe->has_files()));
   }

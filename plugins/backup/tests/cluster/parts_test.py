@@ -179,11 +179,14 @@ class StackTest(Rig):
         self.deploy({"db": service("sleep 9999", ["a:/a"])}, "bound", volumes={"a": {"driver_opts": options}})
         self.inside("echo saved > /a/row", "bound_db")
         self.ctl("backup", "run")
-        for change, row in ("echo newer > device/row", "newer"), ("rm -r device", "saved"):
+        restore = "backup", "restore", "--stack", "bound", "--services"
+        for change, row in ("echo newer > device/row", "newer"), ("rm device/row", "saved"):
             self.ctl("stack", "rm", "bound", "--volumes")
-            shell(change)
+            shell(f"{change}; mv device unmounted")
+            self.assertIn("mount its disk", self.ctl(*restore, code=255))
+            shell("mv unmounted device")
             self.assertIn("had driver options", self.ctl("backup", "restore", "bound_a", code=255))
-            self.ctl("backup", "restore", "--stack", "bound", "--services")
+            self.ctl(*restore)
             self.assertEqual(self.inside("cat /a/row", "bound_db"), row)
         self.ctl("stack", "rm", "bound", "--volumes")
 
