@@ -267,14 +267,14 @@ class StackTest(Rig):
                     secrets={"word": {"file": "word"}})
         self.restore_folder_with_mounts()
         self.restore_removed_stack()
-        self.finish_half_a_stack()
-        self.restore_volume_with_options()
-        self.restore_anonymous_volume()
         self.outlive_the_client()
         self.cancel()
         self.keep_the_last_policy()
         self.forget_one_of_two()
         self.administer()
+        self.finish_half_a_stack()
+        self.restore_volume_with_options()
+        self.restore_anonymous_volume()
 
 
 class GenerationsTest(Rig):
