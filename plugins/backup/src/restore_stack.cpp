@@ -13,9 +13,11 @@
 #include "rollout/rollback.h"
 #include "service/image_pins.h"
 #include "service/release_records.h"
+#include "slot_volumes.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/snapshot.pb.h"
 #include "volumes/stored_copies.h"
+#include "volumes/task_mounts.h"
 
 namespace swarm::backup {
 namespace {
@@ -27,6 +29,8 @@ struct SavedStack {
   Backup state;
   pb::StoreSnapshot objects;
 };
+
+using ServicesByName = std::map<std::string, ServicePtr>;
 
 Result<SavedStack> FindSavedStack(Job& job, const Repository& repository, const History& good,
                                   const api::BackupRequest& request) {
@@ -53,15 +57,71 @@ Result<SavedStack> FindSavedStack(Job& job, const Repository& repository, const 
                     "volumes");
 }
 
-// Returns whether the volume no longer exists. Returns false when in doubt, because existing data
+std::vector<api::LocalVolume> SavedCopies(const SavedStack& saved) {
+  std::vector<api::LocalVolume> copies;
+  for (const pb::Resource& resource : saved.objects.resources()) {
+    api::LocalVolume copy;
+    if (resource.kind() == volumes::kCopyKind && resource.payload().UnpackTo(&copy) &&
+        copy.state() != api::LocalVolume::SET_ASIDE)
+      copies.push_back(std::move(copy));
+  }
+  return copies;
+}
+
+// Returns the host folder that has the copy's files, or "" for a plain volume.
+std::string FolderOf(const api::LocalVolume& copy) {
+  const std::string& name = copy.volume().name();
+  return name.starts_with('/') ? name : volumes::BoundFolder(copy.volume());
+}
+
+std::optional<api::FolderProbe> ProbeFolderOf(Job& job, api::LocalVolume copy) {
+  copy.mutable_volume()->set_name(FolderOf(copy));
+  return ProbeFolder(job, copy);
+}
+
+// Creates a deleted volume again if it had driver options. A restore by itself would create a plain
+// volume, whose files no task would see.
+Status CreateWithOptions(Job& job, const std::vector<api::LocalVolume>& saved,
+                         api::LocalVolume* target) {
+  const auto former = std::ranges::find_if(saved, [target](const api::LocalVolume& copy) {
+    return copy.volume().name() == target->volume().name() && copy.node_id() == target->node_id();
+  });
+  if (former == saved.end() || former->volume().options().empty() ||
+      target->volume().has_created_at())
+    return Status::Ok();
+  // A missing folder is not created, because its disk may not be mounted.
+  const auto probe =
+      IsReady(*job.Read(), former->node_id()) ? ProbeFolderOf(job, *former) : std::nullopt;
+  if (probe && probe->state() == api::FolderProbe::MISSING) {
+    return {
+        Code::kFailedPrecondition,
+        "volume " + former->volume().name() + " is bound to the folder " + FolderOf(*former) +
+            ", which node " + former->hostname() +
+            " does not have\nhint: mount its disk or create the folder, and repeat the command"};
+  }
+  api::CreateLocalVolumeRequest request;
+  request.set_name(former->volume().name());
+  if (job.Read()->Get<pb::Node>(former->node_id())) request.set_node_id(former->node_id());
+  *request.mutable_options() = former->volume().options();
+  *request.mutable_labels() = former->volume().labels();
+  const auto channel = access::ChannelAs(job.shared().own, job.caller());
+  SWARM_ASSIGN_OR_RETURN(
+      *target, job.Call<api::LocalVolume>("/swarmd.v1.LocalVolumes/CreateLocalVolume", request,
+                                          channel.get()));
+  return Status::Ok();
+}
+
+// Returns whether the volume's files are gone. Returns false when in doubt, because existing data
 // may be newer than its backup.
 bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
   const std::string& name = wanted.volume().name();
   if (!IsReady(*job.Read(), wanted.node_id()) && job.Read()->Get<pb::Node>(wanted.node_id()))
     return false;
-  if (name.starts_with('/') && IsReady(*job.Read(), wanted.node_id())) {
-    const auto probe = ProbeFolder(job, wanted);
-    return probe && probe->state() == api::FolderProbe::MISSING;
+  // The folder to which a volume is bound keeps its files when the volume is deleted.
+  if (!FolderOf(wanted).empty() && IsReady(*job.Read(), wanted.node_id())) {
+    const auto probe = ProbeFolderOf(job, wanted);
+    return probe && (probe->state() == api::FolderProbe::MISSING ||
+                     (probe->state() == api::FolderProbe::FOLDER && !probe->has_files()));
   }
   return std::ranges::none_of(volumes::StoredCopies(*job.Read(), name), [](const auto& copy) {
     return copy.state() == api::LocalVolume::PRESENT;
@@ -69,16 +129,56 @@ bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
 }
 
 Status RestoreAbsentVolumes(Job& job, const api::BackupSettings& settings,
-                            const api::BackupRequest& request) {
+                            const api::BackupRequest& request, const ServicesByName& existing,
+                            const std::vector<api::LocalVolume>& saved) {
   auto chosen = ChooseBackups(job, settings, request, false);
   if (chosen.status().code() == Code::kNotFound) return Status::Ok();
   SWARM_RETURN_IF_ERROR(chosen.status());
-  std::erase_if(*chosen, [&job](const Restoration& one) {
-    if (IsAbsent(job, one.target)) return false;
+  // No task would mount these volumes again. WarnOfSlotVolumes says how to get their files back.
+  std::erase_if(*chosen, [&saved](const Restoration& one) {
+    return std::ranges::any_of(saved, [&one](const api::LocalVolume& copy) {
+      return copy.volume().has_slot() &&
+             AreOfOneSlot(copy.volume().name(), one.target.volume().name());
+    });
+  });
+  for (Restoration& one : *chosen)
+    SWARM_RETURN_IF_ERROR(CreateWithOptions(job, saved, &one.target));
+  std::erase_if(*chosen, [&](const Restoration& one) {
+    const auto exists = [&existing](const auto& claim) {
+      return existing.contains(claim.service());
+    };
+    if (std::ranges::none_of(one.target.claims(), exists) && IsAbsent(job, one.target))
+      return false;
     job.Report("Left " + one.target.volume().name() + " as it is, because it still exists");
     return true;
   });
   return chosen->empty() ? Status() : RestoreAndReport(job, job.Open(settings), *chosen, "");
+}
+
+// Warns of each anonymous volume of `service` whose files are retained or in a backup. The warning
+// names the new volume if the service's task starts before `deadline`.
+void WarnOfSlotVolumes(Job& job, const History& good, const std::vector<api::LocalVolume>& saved,
+                       const pb::Service& service, SteadyTime deadline) {
+  for (const api::LocalVolume& former : saved) {
+    if (former.volume().slot().service_id() != service.id()) continue;
+    const std::string& name = former.volume().name();
+    const Backup* backup = NewestOf(good, name, former.node_id(), true);
+    // A retained volume may be newer than its backup.
+    const bool is_retained =
+        IsReady(*job.Read(), former.node_id()) &&
+        std::ranges::any_of(volumes::StoredCopies(*job.Read(), name), [&former](const auto& copy) {
+          return copy.node_id() == former.node_id() && copy.volume().has_created_at();
+        });
+    if (!is_retained &&
+        (backup == nullptr || backup->kind() != Backup::VOLUME || backup->file_bytes() == 0))
+      continue;
+    job.Begin("waiting for the new volume of " + NameOf(service));
+    while (SuccessorOf(*job.Read(), former).empty() &&
+           job.shared().component.SteadyNow() < deadline) {
+      if (!job.Sleep(std::chrono::milliseconds(200)).ok()) break;
+    }
+    job.Warn(SuccessorWarning(*job.Read(), former, is_retained ? "" : backup->id()));
+  }
 }
 
 // Deploys a saved stack again. Missing networks, secrets and configs are created first, and get new
@@ -92,12 +192,22 @@ class StackBuilder {
         saved_(saved),
         channel_(access::ChannelAs(job.shared().own, job.caller())) {}
 
-  Status Deploy(const std::string& stack) {
+  Status Deploy(const std::string& stack, const ServicesByName& existing) {
     api::ApplyReleaseRequest request;
     request.set_stack(stack);
     std::map<std::string, std::uint32_t> steps;
+    // These steps write nothing, but the new services may have to wait for them.
+    for (const auto& [name, service] : existing) {
+      steps.emplace(name, steps.size());
+      api::ReleasePlan::Step& step = *request.mutable_plan()->add_steps();
+      *step.mutable_spec() = service->spec();
+      step.mutable_stored()->set_id(service->id());
+      step.mutable_stored()->set_name(name);
+      step.mutable_stored()->set_spec_version(service->spec_version().index());
+      job_.Report("Left service " + name + " as it is, because it still exists");
+    }
     for (const pb::Service& service : saved_.objects.services()) {
-      steps.emplace(NameOf(service), steps.size());
+      if (!steps.emplace(NameOf(service), steps.size()).second) continue;
       api::ReleasePlan::Step& step = *request.mutable_plan()->add_steps();
       step.set_where("backup " + saved_.state.id() + ": " + NameOf(service));
       step.set_action(api::ReleasePlan::CREATE);
@@ -115,10 +225,11 @@ class StackBuilder {
         need.set_waits(true);
       }
     }
-    return job_
-        .Call<api::ApplyReleaseResponse>("/swarmd.v1.Releases/ApplyRelease", request,
-                                         channel_.get())
-        .status();
+    SWARM_ASSIGN_OR_RETURN(const auto response,
+                           job_.Call<api::ApplyReleaseResponse>("/swarmd.v1.Releases/ApplyRelease",
+                                                                request, channel_.get()));
+    if (!response.stale()) return Status::Ok();
+    return {Code::kAborted, "stack " + stack + " has changed meanwhile\nhint: repeat the command"};
   }
 
  private:
@@ -239,26 +350,39 @@ Status RestoreStack(Job& job, const api::BackupRequest& request) {
       !(request.name() + request.id() + request.part() + request.new_name()).empty())
     return {Code::kInvalidArgument, "--services needs --stack, and takes no volume"};
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_ASSIGN_OR_RETURN(const auto running, job.Read()->Find<pb::Service>(By::All()));
-  for (const ServicePtr& service : running) {
-    if (!rollout::IsServiceOf(stack, *service)) continue;
-    return {Code::kAlreadyExists, "stack " + stack +
-                                      " exists\nhint: leave out --services to restore its volumes. "
-                                      "`swarmctl stack history " +
-                                      base::ShellWord(stack) + "` lists its earlier releases"};
-  }
   const Repository repository = job.Open(settings);
   job.Begin("opening the repository");
   SWARM_ASSIGN_OR_RETURN(History good, repository.List());
   good = GoodBackups(std::move(good), request.at());
   SWARM_ASSIGN_OR_RETURN(const SavedStack saved, FindSavedStack(job, repository, good, request));
+  SWARM_ASSIGN_OR_RETURN(const auto services, job.Read()->Find<pb::Service>(By::All()));
+  ServicesByName existing;
+  for (const ServicePtr& service : services) {
+    if (rollout::IsServiceOf(stack, *service)) existing[NameOf(*service)] = service;
+  }
+  const auto exists = [&existing](const pb::Service& one) {
+    return existing.contains(NameOf(one));
+  };
+  if (std::ranges::all_of(saved.objects.services(), exists)) {
+    return {Code::kAlreadyExists,
+            "stack " + stack + " exists, with all the services that it had at " +
+                kit::DateText(InstantOf(saved.state)) +
+                "\nhint: --at chooses an earlier backup. Leave out --services to restore the "
+                "stack's volumes. `swarmctl stack history " +
+                base::ShellWord(stack) + "` lists its earlier releases"};
+  }
   job.OutliveClient();
-  SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request));
+  const std::vector<api::LocalVolume> copies = SavedCopies(saved);
+  SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request, existing, copies));
   job.Begin("creating the services");
-  SWARM_RETURN_IF_ERROR(StackBuilder(job, repository, good, saved).Deploy(stack));
+  SWARM_RETURN_IF_ERROR(StackBuilder(job, repository, good, saved).Deploy(stack, existing));
   job.Report("Stack " + stack + " is being deployed as it was at " +
              kit::DateText(InstantOf(saved.state)) + "; `swarmctl stack watch " +
              base::ShellWord(stack) + "` follows the release");
+  const SteadyTime deadline = job.shared().component.SteadyNow() + std::chrono::seconds(20);
+  for (const pb::Service& service : saved.objects.services()) {
+    if (!exists(service)) WarnOfSlotVolumes(job, good, copies, service, deadline);
+  }
   return Status::Ok();
 }
 

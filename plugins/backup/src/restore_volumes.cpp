@@ -1,9 +1,14 @@
 #include "restore_volumes.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 
+#include "base/shell_word.h"
 #include "base/strings.h"
+#include "jobs/scheduled.h"
 #include "kit/text.h"
+#include "slot_volumes.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
 #include "volumes/writers.h"
@@ -40,6 +45,72 @@ bool Exists(const Reader& store, const std::string& name) {
   });
 }
 
+// Returns whether `part` is a SQLite database in WAL mode, whose last changes are in another file.
+bool HasWriteAheadLog(const Repository& repository, const Backup& backup, const std::string& part) {
+  // See https://www.sqlite.org/fileformat.html#the_database_header.
+  constexpr std::string_view kMagic("SQLite format 3\0", 16);
+  constexpr std::size_t kWriteVersionAt = 18;
+  std::string start;
+  const Sink read_start = [&start](std::string_view data) {
+    start += data;
+    return start.size() > kWriteVersionAt ? Status(Code::kCancelled, "the header is read")
+                                          : Status();
+  };
+  // The caller's own read reports any real error.
+  if (!part.empty())
+    (void)repository.Read(backup, read_start, {.path = part, .unwraps_file = true});
+  return start.size() > kWriteVersionAt && start.starts_with(kMagic) && start[kWriteVersionAt] == 2;
+}
+
+std::string WriteAheadLogText(const std::string& part) {
+  const std::string path = kit::PrintableLine(part, 200);
+  return path + " is a SQLite database whose last changes may be in " + path +
+         "-wal\nhint: give --path the database's folder, or leave out --path";
+}
+
+// Fails if the volume was deleted and had driver options, which its backup does not record.
+Status CheckNeedsNoOptions(const Reader& store, const Restoration& one) {
+  const std::string& name = one.target.volume().name();
+  if (!one.backup.of_machine() || one.backup.name() != name || name.starts_with('/') ||
+      Exists(store, name))
+    return Status::Ok();
+  return {Code::kFailedPrecondition,
+          "volume " + name +
+              " no longer exists, and had driver options, so its services would not see the "
+              "restored files\nhint: deploy its stack, and then run `swarmctl backup restore " +
+              base::ShellWord(name) + " --id " + one.backup.id() +
+              "`. Add --as NAME to restore into a plain volume instead"};
+}
+
+// Fails if the restore would replace the repository by its older self. The folder of a lost worker
+// counts too, because it may be restored on a manager.
+Status CheckSparesRepository(const Reader& store, const api::LocalVolume& target) {
+  SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(store));
+  if (!ContainsRepository(target.volume(), settings) ||
+      (IsReady(store, target.node_id()) &&
+       store.Get<pb::Node>(target.node_id())->role() != pb::MANAGER))
+    return Status::Ok();
+  return {Code::kFailedPrecondition,
+          volumes::DescribeData(target.volume().name()) +
+              " contains the backup repository, so a restore would remove the later backups\nhint: "
+              "`swarmctl backup export " +
+              base::ShellWord(target.volume().name()) + " FILE` exports its files"};
+}
+
+// Removes the volumes that cannot be restored, with a warning. Fails if no volume would be left.
+Status LeaveOutUnrestorable(Job& job, std::vector<Restoration>* chosen) {
+  std::vector<Status> refusals;
+  std::erase_if(*chosen, [&](const Restoration& one) {
+    Status status = CheckNeedsNoOptions(*job.Read(), one);
+    if (status.ok()) status = CheckSparesRepository(*job.Read(), one.target);
+    if (!status.ok()) refusals.push_back(status);
+    return !status.ok();
+  });
+  if (chosen->empty()) return CombineFailures(refusals);
+  for (const Status& refusal : refusals) job.Warn("not restored: " + refusal.message());
+  return Status::Ok();
+}
+
 Status RestoreTogether(Job& job, const Repository& repository, const std::vector<Restoration>& all,
                        const std::string& part) {
   const Status status = RestoreVolumes(job, repository, all, true, part);
@@ -74,6 +145,7 @@ Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<
     first.set_part(part);
   for (const Restoration& one : all) {
     SWARM_RETURN_IF_ERROR(CheckHasFiles(one));
+    SWARM_RETURN_IF_ERROR(CheckSparesRepository(*job.Read(), one.target));
     api::LocalVolume& target = *first.add_restored();
     target.mutable_volume()->set_name(one.target.volume().name());
     if (part.empty())
@@ -132,6 +204,27 @@ Status RestoreAndReport(Job& job, const Repository& repository, std::vector<Rest
   return Status::Ok();
 }
 
+std::vector<std::string> MigrationWarnings(const Reader& store,
+                                           const std::vector<Restoration>& all) {
+  std::vector<std::string> warnings;
+  const auto services = store.Find<pb::Service>(By::All()).value();
+  for (const ServicePtr& service : services) {
+    if (!jobs::RunsOnce(service->spec()) || StackOf(*service).empty()) continue;
+    const auto undone = std::ranges::find_if(all, [&service](const Restoration& one) {
+      return one.target.stack() == StackOf(*service) &&
+             ToWallTime(service->job_status().last_execution()) > InstantOf(one.backup);
+    });
+    if (undone == all.end()) continue;
+    const std::string& name = service->spec().annotations().name();
+    warnings.push_back(absl::StrCat(
+        "the migration ", name, " ran after the backup of ", undone->backup.name(),
+        " was made; if the running release needs its changes to the restored data, run `swarmctl "
+        "service restart ",
+        name, " --wait`"));
+  }
+  return warnings;
+}
+
 Status ListBackups(Job& job, const api::ListBackupsRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
   SWARM_ASSIGN_OR_RETURN(History all, VisibleBackups(job, job.Open(settings)));
@@ -162,6 +255,7 @@ Status RestoreFromBackup(Job& job, const api::BackupRequest& request) {
       return {Code::kAlreadyExists,
               "volume " + new_name + " exists already\nhint: give --as a new name"};
     }
+    target.clear_volume();
     target.mutable_volume()->set_name(new_name);
     if (job.is_admin() && !new_name.starts_with(target.stack() + "_")) target.clear_stack();
   } else if (!part.empty() && !Exists(*job.Read(), target.volume().name())) {
@@ -169,8 +263,18 @@ Status RestoreFromBackup(Job& job, const api::BackupRequest& request) {
             volumes::DescribeData(target.volume().name()) +
                 " no longer exists\nhint: leave out --path, or make a new volume with --as"};
   }
+  SWARM_RETURN_IF_ERROR(LeaveOutUnrestorable(job, &chosen));
+  if (HasWriteAheadLog(job.Open(settings), chosen.front().backup, part))
+    return {Code::kFailedPrecondition, WriteAheadLogText(part)};
   job.OutliveClient();
-  return RestoreAndReport(job, job.Open(settings), chosen, part);
+  SWARM_RETURN_IF_ERROR(RestoreAndReport(job, job.Open(settings), chosen, part));
+  if (!new_name.empty() || !part.empty()) return Status::Ok();
+  const ViewPtr view = job.Read();
+  for (const Restoration& one : chosen) {
+    if (IsOfRemovedSlot(*view, one.target)) job.Warn(SuccessorWarning(*view, one.target, ""));
+  }
+  for (const std::string& warning : MigrationWarnings(*view, chosen)) job.Warn(warning);
+  return Status::Ok();
 }
 
 Status ExportBackup(Job& job, const api::BackupRequest& request) {
@@ -178,6 +282,7 @@ Status ExportBackup(Job& job, const api::BackupRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const auto chosen, ChooseBackups(job, settings, request, true));
   SWARM_ASSIGN_OR_RETURN(const std::string part, PartOf(request, chosen.front()));
   const Backup& backup = chosen.front().backup;
+  if (HasWriteAheadLog(job.Open(settings), backup, part)) job.Warn(WriteAheadLogText(part));
   job.Begin("reading the backup of " + backup.name(), part.empty() ? backup.file_bytes() : 0);
   const Sink send = [&job](std::string_view data) {
     api::BackupProgress message;

@@ -2,6 +2,8 @@
 """Backups cost what has changed, and people get back the part that they need."""
 import contextlib
 import os
+import re
+import sqlite3
 import subprocess
 from pathlib import Path
 
@@ -81,6 +83,14 @@ class FilesTest(Rig):
         undo = "volume", "copy", "shop_a.replaced-part-1", "shop_a", "--replace", "--stop"
         self.assertIn("only one path", self.ctl(*undo, code=255))
 
+    def refuse_half_a_database(self):
+        with contextlib.closing(sqlite3.connect(self.folder_of("shop_a") / "app.db")) as database:
+            database.executescript("pragma journal_mode=wal; create table orders(item)")
+            self.ctl("backup", "run", "shop_a")
+        self.assertIn("app.db-wal", self.ctl("backup", "restore", "shop_a", "--path", "app.db", code=255))
+        exported = self.attempt("backup", "export", "shop_a", "-", "--path", "app.db")
+        self.assertIn(b"app.db-wal", exported.stderr)
+
     def lose_the_node_meanwhile(self):
         self.inside("head -c 200000000 /dev/urandom > /a/huge")
         client = subprocess.Popen(self.words("backup", "run", "shop_a", at=1), stderr=subprocess.PIPE)
@@ -116,6 +126,7 @@ class FilesTest(Rig):
         self.keep_odd_files()
         self.send_only_changes()
         self.restore_parts()
+        self.refuse_half_a_database()
         self.rename_a_tree()
         self.lose_the_node_meanwhile()
         self.follow_a_rename()
@@ -150,6 +161,52 @@ class StackTest(Rig):
         self.ctl("stack", "rm", "shop")
         self.assertIn("still exists", self.ctl(*restore))
         self.assertEqual(self.inside("cat /a/row"), "newer")
+
+    def finish_half_a_stack(self):
+        self.deploy({"db": service("sleep 9999"), "web": service("sleep 9999", depends_on=["db"])}, "half")
+        self.ctl("backup", "run")
+        self.ctl("service", "rm", "half_web")
+        tasks = self.ctl("service", "ps", "-q", "half_db")
+        self.assertIn("Left service half_db", self.ctl("backup", "restore", "--stack", "half", "--services"))
+        self.ctl("stack", "watch", "half")
+        self.inside("true", "half_web")
+        self.assertEqual(self.ctl("service", "ps", "-q", "half_db"), tasks)
+        self.ctl("stack", "rm", "half")
+
+    def restore_volume_with_options(self):
+        shell("mkdir device")
+        options = {"type": "none", "o": "bind", "device": str(Path("device").resolve())}
+        self.deploy({"db": service("sleep 9999", ["a:/a"])}, "bound", volumes={"a": {"driver_opts": options}})
+        self.inside("echo saved > /a/row", "bound_db")
+        self.ctl("backup", "run")
+        restore = "backup", "restore", "--stack", "bound", "--services"
+        for change, row in ("echo newer > device/row", "newer"), ("rm device/row", "saved"):
+            self.ctl("stack", "rm", "bound", "--volumes")
+            shell(f"{change}; mv device unmounted")
+            self.assertIn("mount its disk", self.ctl(*restore, code=255))
+            shell("mv unmounted device")
+            self.assertIn("had driver options", self.ctl("backup", "restore", "bound_a", code=255))
+            self.ctl(*restore)
+            self.assertEqual(self.inside("cat /a/row", "bound_db"), row)
+        self.ctl("stack", "rm", "bound", "--volumes")
+
+    def restore_anonymous_volume(self):
+        services = {"db": service("sleep 9999", ["/a"])}
+        self.deploy(services, "anon")
+        self.inside("echo saved > /a/row", "anon_db")
+        self.ctl("backup", "run")
+        self.inside("echo newer > /a/row", "anon_db")
+        for flags in (), ("--volumes",):
+            self.ctl("stack", "rm", "anon", *flags)
+            warning = self.attempt("backup", "restore", "--stack", "anon", "--services").stderr.decode()
+            self.ctl(*re.search("starts empty.*`swarmctl (.*?)`", warning)[1].split())
+            self.assertEqual(self.inside("cat /a/row", "anon_db"), "newer")
+            self.ctl("backup", "run")
+        self.ctl("stack", "rm", "anon", "--volumes")
+        self.deploy(services, "anon")
+        until(lambda: self.attempt("backup", "restore", "--stack", "anon").stdout.count(b" as anon_db") == 1)
+        self.assertEqual(self.inside("cat /a/row", "anon_db"), "newer")
+        self.ctl("stack", "rm", "anon", "--volumes")
 
     def outlive_the_client(self):
         self.inside("echo ruined > /a/row")
@@ -215,6 +272,9 @@ class StackTest(Rig):
         self.keep_the_last_policy()
         self.forget_one_of_two()
         self.administer()
+        self.finish_half_a_stack()
+        self.restore_volume_with_options()
+        self.restore_anonymous_volume()
 
 
 class GenerationsTest(Rig):
@@ -225,6 +285,9 @@ class GenerationsTest(Rig):
         self.deploy({"ledger": service("sleep 9999", ["a:/a"])})
         self.inside("echo first > /a/row")
         self.ctl("backup", "run")
+        self.deploy({"ledger": service("sleep 9999", ["a:/a"], environment={"RELEASE": "2"})})
+        self.assertIn("cluster's state", self.ctl("backup", "run", "shop_a"))
+        self.assertNotIn("cluster's state", self.ctl("backup", "run", "shop_a"))
         shell("mv store/repo original")
         origin = "--from-repo", "original", "--from-password-file", "swarm-backup.key"
         for words in ("init",), ("copy", *origin), ("tag", "--add", "copied"):
@@ -233,6 +296,9 @@ class GenerationsTest(Rig):
         recovered = self.ctl("init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key",
                              at=2)
         self.assertRegex(recovered, r"(?s)image \S*box:1.*volume shop_a")
+        self.manager = 2
+        self.assertEqual(self.inside("echo $RELEASE"), "2")
+        self.manager = 1
         self.inside("echo stale > /a/row")
         self.ctl("backup", "run", "shop_a")
         self.assertIn(b"does not have their data", self.attempt("backup", "resume", at=2).stderr)
@@ -246,6 +312,15 @@ class GenerationsTest(Rig):
         self.assertEqual(self.inside("cat /a/row"), "stale")
         self.ctl("backup", "run")
         self.ctl("backup", "verify")
+        self.lose_a_release()
+
+    def lose_a_release(self):
+        self.deploy({"ledger": service("sleep 9999", ["a:/a"], environment={"RELEASE": "3"})})
+        self.ctl("backup", "run", "shop_a")
+        subprocess.check_call(self.restic("forget", self.ids("(cluster)")[-1]), stdout=subprocess.DEVNULL)
+        self.add_host(3)
+        self.assertIn("has that release's data", self.ctl(
+            "init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key", at=3, code=255))
 
 
 if __name__ == "__main__":
