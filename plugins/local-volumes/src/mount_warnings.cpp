@@ -200,8 +200,7 @@ std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& bef
          (HasFiles(copy) ? "; otherwise they stay behind in " + Describe(copy)
                          : ", because of the order start-first") +
          ". If the current files are data, copy them into a named volume. To get the image's "
-         "files, "
-         "add the label swarm.volumes=disposable and restart the service";
+         "files, add the label swarm.volumes=disposable and restart the service";
 }
 
 std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service) {

@@ -241,8 +241,7 @@ Status UpdateCluster(Invocation& run) {
   if (grants > 0 && response.cluster().root_ca().has_root_rotation()) {
     run.Warn("all access grants (" + std::to_string(grants) +
              ") become invalid when the rotation is complete. Then run `swarmctl access renew NAME "
-             "--out FOLDER` on a "
-             "manager for each grant, and give the new folder to its holder");
+             "--out FOLDER` on a manager for each grant, and give the new folder to its holder");
   }
   if (network_report::EncryptionSetting(cluster.spec()) == true &&
       network_report::EncryptionSetting(*spec) == false)

@@ -138,7 +138,10 @@ TEST_F(ControlNodesSuite, PromotesOnlyWhereThereCanBeMoreManagers) {
   members.can_grow = true;
   EXPECT_TRUE(promote().ok());
   EXPECT_EQ(Stored<pb::Node>("w")->spec().desired_role(), pb::MANAGER);
-  EXPECT_EQ(Demote("w"), Status::Ok()) << "a promotion that has not finished can be undone";
+  // SwarmKit refuses to undo a promotion that has not finished. A plugin may allow it.
+  const Status unjoined = Demote("w");
+  EXPECT_TRUE(unjoined.ok() ||
+              unjoined.message().starts_with("can't find manager in raft memberlist"));
 }
 
 // Pinned by SwarmKit: the same update cannot be applied twice.
