@@ -38,7 +38,9 @@ NodeProxy::NodeProxy(InstanceContext& context, Loop& loop, HaproxyOptions option
       failure_condition_(context.Find<conditions::Registry>(), conditions::kGatewayFailed),
       watchdog_(companion::FindProgram(context.runtime().files(), "swarm-gateway", ""), options),
       haproxy_(std::move(options)) {
-  timer_ = loop_.After(kCheckEvery, [this] { UpdateInheritedProxyHealth(); });
+  first_check_ = loop_.After(kCheckEvery, [this] {
+    if (!timer_) UpdateInheritedProxyHealth();
+  });
 }
 
 bool NodeProxy::IsHealthy(const SiteLoader& loader) const {

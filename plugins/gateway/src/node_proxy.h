@@ -77,6 +77,8 @@ class NodeProxy {
   std::map<std::string, RequestCounts> last_counts_;
   SteadyTime next_count_;
   std::unique_ptr<Timer> timer_;
+  // The constructor does not run on the loop, so it must not write `timer_`.
+  std::unique_ptr<Timer> first_check_;
 };
 
 }  // namespace swarm::gateway
