@@ -327,13 +327,13 @@ void Node::Life::ForgetLog() {
         "delete the folder when you no longer need it",
         {{"folder", *folder}});
   }
-  identities_->SaveLogKeys(
-      config_.node.state_dir, {}, Then([this](const Status& saved) {
-        if (!saved.ok()) {
-          logger_.Warn("cannot delete the Raft log's encryption key", {{"error", saved.message()}});
-        }
-        OnRole({RoleEvent::kStopped});
-      }));
+  identities_->SaveLogKeys(config_.node.state_dir, {}, Then([this](const Status& saved) {
+                             if (!saved.ok()) {
+                               logger_.Warn("cannot delete the Raft log's encryption key",
+                                            {{"error", saved.message()}});
+                             }
+                             OnRole({RoleEvent::kStopped});
+                           }));
 }
 
 }  // namespace swarm::node

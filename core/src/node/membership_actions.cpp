@@ -68,9 +68,8 @@ void Node::Life::Act(const MembershipAction& action) {
     case MembershipAction::kDemote:
       if (!HasLeader() || host_->manager().FindAs<Consensus>(kConsensusRole)->Members().size() < 2)
         return OnMembership({MembershipEvent::kDemoted});
-      demotion_timer_ = loop_->After(kDemotionTimeout, [this] {
-        GiveUpDemotion({Code::kDeadlineExceeded, "timed out"});
-      });
+      demotion_timer_ = loop_->After(
+          kDemotionTimeout, [this] { GiveUpDemotion({Code::kDeadlineExceeded, "timed out"}); });
       return Demote();
     case MembershipAction::kStartTimer:
       settle_timer_ =

@@ -85,8 +85,7 @@ Copy StagingFor(const Reader& store, const Copy& target, const Plan& plan, WallT
       target.volume().kind() != NodeVolume::NAMED || !target.volume().options().empty();
   if (is_for_admins) {
     stem = (IsFolder(target) ? "folder" : "volume-") + stem;
-    std::ranges::replace_if(
-        stem, [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
+    std::ranges::replace_if(stem, [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
   }
   Copy staged = NewCopy("", *NodeOf(store, target), Copy::SET_ASIDE);
   for (int number = 1; NameOf(staged).empty(); ++number) {
