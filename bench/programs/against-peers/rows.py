@@ -40,19 +40,19 @@ WEAR_FIGURES = (("memory", "a manager's own memory", "MB"), ("descriptors", "its
 ROWS = {
     "stack": Row(DEPLOYERS, 3, (
         Figure("first", "a stack of five services, until its site answers", "s"),
-        Figure("release", "a release of three of them, until the new version answers", "s"),
-        Figure("ended", "until its command ends", "s"),
-        Figure("away", "time without an answer", "s"))),
+        Figure("release", "an update of three of them, until the new version answers", "s"),
+        Figure("ended", "the same update, until the command returns", "s"),
+        Figure("away", "the site's downtime in that update", "s"))),
     "layer": Row(DEPLOYERS, 3, (
         Figure("release", "one changed layer, until three nodes serve it", "s"),
         Figure("rollback", "its rollback", "s"),
-        Figure("failed", "requests that fail in both, of 20 a second", ""))),
+        Figure("failed", "failed requests in both, at 20 a second", ""))),
     "idle-stack": Row(DEPLOYERS, 3, (
         Figure("megabytes", "proportional memory of an idle node with that stack", "MB"),
-        Figure("processor", "its share of a processor", "%"))),
+        Figure("processor", "its use of one CPU", "%"))),
     "containers": Row((*ORCHESTRATORS, "crun"), 3, (
         Figure("seconds", "{containers:,} containers, from the request until all run", "s"),
-        Figure("megabytes", "memory that each of them adds", "MB", plotted=False))),
+        Figure("megabytes", "memory overhead for each container", "MB", plotted=False))),
     "containers-docker": Row(OURS, 3, (
         Figure("seconds", "{containers:,} containers with the executor `docker`", "s"),)),
     "image": Row((*SWARMS, "tar"), 3, (
@@ -61,7 +61,7 @@ ROWS = {
     "leader-dies": Row(SWARMS, 3, (
         Figure("seconds", "the leader dies, until its task runs elsewhere", "s"),)),
     "outage": Row(SWARMS, 3, (
-        Figure("restarted", "a worker's link is away for 10 s: tasks restarted, of 2", "", plotted=False),
+        Figure("restarted", "a worker is disconnected for 10 s: tasks restarted, of 2", "", plotted=False),
         Figure("seconds", "time without an answer from them", "s", plotted=False))),
     "command": Row(SWARMS, 3, (Figure("milliseconds", "`service ls`, as a whole process", "ms"),)),
     "command-ssh": Row(SWARMS, 3, (
@@ -79,7 +79,7 @@ ROWS = {
         FAILED_CALLS)),
     "memory": Row(ORCHESTRATORS, 3, (
         Figure("megabytes", "resident memory of an idle node", "MB"),
-        Figure("anonymous", "of that, what is not mapped from files", "MB", plotted=False))),
+        Figure("anonymous", "the part of it that is not mapped from files", "MB", plotted=False))),
     "wear": Row(("swarmd",), 1, (
         Figure("killed", "{minutes} minutes on machines of 512 MB: kills for memory", "", plotted=False),
         *(Figure(f"{name}-{when}", f"{title}, {text}", unit) for name, title, unit in WEAR_FIGURES

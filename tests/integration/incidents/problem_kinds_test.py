@@ -13,6 +13,7 @@ SERVICE = "the task's own state shows the fault, and makes it a problem of its s
 NO_LEADER = "the leader reports the node as down, or `status` reports that there is no leader"
 WRITE = "it is advice on a change that has succeeded, which a user's client would print"
 NOTICES = {
+    "core/src/node/managing.cpp": ["the first failure has raised a fault, which lasts through the retries"],
     "core/src/node/refusal_log.cpp": [CLIENT],
     "core/src/tls/gate.cpp": [CLIENT],
     "lib/common/base/src/connection_limit.cpp": [CLIENT],
