@@ -134,13 +134,12 @@ void Core::EndAllTasks(const std::string& why) {
   worker_->Apply(none);
 }
 
-// The manager has done nothing wrong: no wait, and no mark against it.
+// The manager has done nothing wrong, so there is no backoff, and requests for logs continue.
 void Core::OfferAnew() {
   if (MessageDifferencer::Equals(*offered_, *description_)) return;
   registered_ = false;
   reporter_->End();
   volume_reports_->End();
-  logs_->End();
   streams_->End();
   usage_->End();
   if (auto session = std::exchange(session_, nullptr)) {

@@ -37,6 +37,7 @@ class LogSubscription : public std::enable_shared_from_this<LogSubscription> {
   void OnTaskGoing(const std::string& id);
   // Ends it, silently.
   void Close();
+  bool follows() const { return message_.options().follow(); }
 
  private:
   // Spares parsing the task: a collector of logs has one subscription for each container.

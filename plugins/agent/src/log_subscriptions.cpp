@@ -16,6 +16,14 @@ LogSubscriptions::LogSubscriptions(Parts parts)
                 [this](const auto& message) { OnMessage(*message); }) {}
 
 void LogSubscriptions::Begin(std::shared_ptr<Channel> channel) {
+  next_channel_ = std::move(channel);
+  ChangeChannelIfIdle();
+}
+
+void LogSubscriptions::ChangeChannelIfIdle() {
+  const auto follows = [](const auto& entry) { return entry.second->follows(); };
+  if (!next_channel_ || !std::ranges::all_of(subscriptions_, follows)) return;
+  auto channel = std::move(next_channel_);
   End();
   requests_.Attach(std::move(channel));
 }
@@ -25,7 +33,7 @@ void LogSubscriptions::OnMessage(const pb::SubscriptionMessage& message) {
   if (message.close()) {
     auto gone = subscriptions_.extract(id);
     if (!gone.empty()) gone.mapped()->Close();
-    return;
+    return ChangeChannelIfIdle();
   }
   auto& slot = subscriptions_[id];
   if (slot) return;
@@ -40,6 +48,7 @@ void LogSubscriptions::OnMessage(const pb::SubscriptionMessage& message) {
 void LogSubscriptions::OnListeningEnd(const Status& status) {
   // What is still wanted will be asked for again.
   Drop();
+  if (next_channel_) return ChangeChannelIfIdle();
   if (status.code() != Code::kUnimplemented) return;
   parts_.log.Info("The manager does not support task logs");
   requests_.Detach();
@@ -49,6 +58,7 @@ void LogSubscriptions::OnPublishingEnd(const std::string& id, const Status& stat
   subscriptions_.erase(id);
   // Broken off, though it may still be wanted: to listen anew tells.
   if (status.code() == Code::kUnavailable && requests_.channel()) requests_.Fail(status);
+  ChangeChannelIfIdle();
 }
 
 void LogSubscriptions::Drop() {
@@ -56,6 +66,7 @@ void LogSubscriptions::Drop() {
 }
 
 void LogSubscriptions::End() {
+  next_channel_.reset();
   requests_.Detach();
   Drop();
 }

@@ -24,8 +24,9 @@ class LogSubscriptions : public std::enable_shared_from_this<LogSubscriptions> {
   };
   explicit LogSubscriptions(Parts parts);
 
-  // A session is there; until End, requests are listened to over its channel. That they cannot be
-  // had does not end the session: listening is tried again.
+  // Listens for requests on a session's channel until End, and retries after a failure. If the
+  // previous channel still has a request without `follow`, the change waits for that request,
+  // because the manager cannot resume it.
   void Begin(std::shared_ptr<Channel> channel);
   void End();
 
@@ -37,9 +38,11 @@ class LogSubscriptions : public std::enable_shared_from_this<LogSubscriptions> {
   void OnListeningEnd(const Status& status);
   void OnPublishingEnd(const std::string& id, const Status& status);
   void Drop();
+  void ChangeChannelIfIdle();
 
   Parts parts_;
   kit::ManagerStream<pb::ListenSubscriptionsRequest, pb::SubscriptionMessage> requests_;
+  std::shared_ptr<Channel> next_channel_;  // null unless a change of the channel is waiting
   std::unordered_map<std::string, std::shared_ptr<LogSubscription>> subscriptions_;
 };
 

@@ -309,6 +309,23 @@ TEST(AgentLogsTest, ListensAgainWithoutLosingTheSession) {
   EXPECT_THAT(rig.broker.Texts(), ElementsAre("again\n"));
 }
 
+TEST(AgentLogsTest, ANewDescriptionOfTheNodeDoesNotCutARequestShort) {
+  LogRig rig;
+  rig.StartWithTask();
+  rig.broker.Ask(Request("s1", false));
+  rig.executor.description->mutable_resources()->set_nano_cpus(4);
+  rig.sim.RunFor(21s);
+  ASSERT_EQ(rig.manager.session_requests.size(), 2U);
+  ASSERT_TRUE(*rig.Reading().open);
+  EXPECT_EQ(rig.broker.listened, 1);
+  rig.Reading().Say(1, "last\n");
+  rig.Reading().done(Status::Ok());
+  rig.sim.Settle();
+  EXPECT_THAT(rig.broker.Texts(), ElementsAre("last\n"));
+  EXPECT_EQ(rig.broker.closed(), 1);
+  EXPECT_EQ(rig.broker.listened, 2) << "the new session's channel takes over";
+}
+
 TEST(AgentLogsTest, AStreamThatBreaksOffIsAskedForAgain) {
   LogRig rig;
   rig.StartWithTask();
