@@ -1,6 +1,7 @@
 #include "gateway_records.h"
 
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "pki/text_keys.h"
@@ -36,6 +37,34 @@ std::string NoProxyText(const api::GatewaySettings& settings) {
                "a node, or change the constraints with `swarmctl gateway nodes`";
 }
 
+namespace {
+
+// A grant sees only the problems of its own stacks, so each stack with a domain gets the outage.
+void AddUnservedStacks(const View& view, const Problem& cause, std::vector<Problem>* out) {
+  std::set<std::string> stacks;
+  const auto services = view.Find<pb::Service>(By::All());
+  for (const ServicePtr& service : *services) {
+    if (domains::LabelOf(service->spec()) != nullptr)
+      stacks.insert(StackOf(service->spec().annotations()));
+  }
+  stacks.erase("");
+  for (const std::string& stack : stacks) {
+    out->push_back({.key = ProblemKey("gateway", "stack-" + stack, "unserved"),
+                    .subject = "Stack",
+                    .name = stack,
+                    .summary = "does not answer at its domains",
+                    .detail = "no node runs the gateway's proxy, which an administrator has to fix",
+                    .recovery = "answers at its domains again",
+                    .notify_after = cause.notify_after,
+                    .stack = stack,
+                    .severity = cause.severity,
+                    .since = cause.since,
+                    .command = "swarmctl gateway ls"});
+  }
+}
+
+}  // namespace
+
 void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
   // The notification waits this long, because proxies need a moment to start for the first domain,
   // or to find a new leader.
@@ -44,18 +73,21 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
   for (const auto& failing : found.failing()) {
     if (failing.host().empty()) {
       const auto stored = kSettingsRecord.Get(view, "").value_or(api::StoredGatewaySettings());
-      out->push_back({.key = ProblemKey("gateway", "nodes", "unserved"),
-                      .subject = "The gateway",
-                      .name = "",
-                      .summary = "serves no domain",
-                      .detail = NoProxyText(stored.settings()),
-                      .recovery = "serves its domains again",
-                      // A user may set the constraints first, and label a node right afterwards.
-                      .notify_after = std::chrono::seconds(15),
-                      .urgent = true,
-                      .severity = Severity::kOutage,
-                      .since = WallTime(std::chrono::milliseconds(failing.since())),
-                      .command = "swarmctl gateway nodes"});
+      const Problem cause = {
+          .key = ProblemKey("gateway", "nodes", "unserved"),
+          .subject = "The gateway",
+          .name = "",
+          .summary = "serves no domain",
+          .detail = NoProxyText(stored.settings()),
+          .recovery = "serves its domains again",
+          // A user may set the constraints first, and label a node right afterwards.
+          .notify_after = std::chrono::seconds(15),
+          .urgent = true,
+          .severity = Severity::kOutage,
+          .since = WallTime(std::chrono::milliseconds(failing.since())),
+          .command = "swarmctl gateway nodes"};
+      out->push_back(cause);
+      AddUnservedStacks(view, cause, out);
       continue;
     }
     out->push_back({.key = ProblemKey("domain", failing.host(), "errors"),

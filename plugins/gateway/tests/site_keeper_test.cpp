@@ -397,6 +397,20 @@ TEST_F(SiteKeeperTest, ConstraintsThatNoNodeMeetsAreAnOutage) {
   EXPECT_THAT(Outages(), IsEmpty());
 }
 
+TEST_F(SiteKeeperTest, EachStackWithADomainSeesThatNoNodeServesIt) {
+  ASSERT_TRUE(Constrain({"node.id==n3"}).ok());
+  Serve("web", "shop.test:80", "shop");
+  Serve("api", "api.shop.test:80", "shop");
+  Serve("blog", "blog.test:80", "blog");
+  std::vector<Problem> problems;
+  FindCertificateProblems(*world_.view(), Now(), &problems);
+  std::vector<std::string> stacks;
+  for (const Problem& one : problems) {
+    if (one.severity == Severity::kOutage) stacks.push_back(one.stack);
+  }
+  EXPECT_THAT(stacks, ElementsAre("", "blog", "shop"));
+}
+
 TEST_F(SiteKeeperTest, AProxyHasAMinuteToReconnectBeforeItsAbsenceIsAnOutage) {
   Serve("web", "shop.test:80");
   Follow("n2");
