@@ -146,6 +146,15 @@ Status CheckNetworkNames(Conversion& all) {
   return Status::Ok();
 }
 
+std::set<std::string> ExternalVolumeNames(const compose::Project& project) {
+  std::set<std::string> out;
+  for (const config::Entry& entry : Fields(project.root)["volumes"].entries()) {
+    if (const StackVolume volume = ToVolume(project.name, entry); volume.external)
+      out.insert(volume.name);
+  }
+  return out;
+}
+
 StackNetwork ToNetwork(const std::string& stack, const std::string& key, const Fields& definition) {
   StackNetwork out;
   out.place = definition.place();

@@ -141,6 +141,7 @@ struct Stack {
 std::string ServiceName(const std::string& stack, const std::string& key);
 // The names of all services that ToStack makes.
 std::set<std::string> ServiceNames(const compose::Project& project);
+std::set<std::string> ExternalVolumeNames(const compose::Project& project);
 
 // The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
 Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources,

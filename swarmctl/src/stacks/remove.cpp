@@ -208,19 +208,50 @@ Status RemoveDependantsFirst(Invocation& run, const std::string& stack,
   return Status::Ok();
 }
 
-// Moves the volumes that --volumes deletes out of `data`, and returns their names. Only a mount
-// tells whether a volume is external, because the volume's own label may be older than that
-// declaration.
-std::set<std::string> TakeOwnVolumes(const std::string& stack, const pb::ListServicesResponse& own,
-                                     std::vector<LocalVolume>* data) {
-  std::set<std::string> declared;
-  for (const pb::Service& service : own.services()) {
-    for (const pb::Mount& mount : service.spec().task().container().mounts()) {
+// Returns the named volumes that the stack's services mount and that nothing marks as external.
+// Only a mount tells whether a volume is external, because the volume's own label may be older than
+// that declaration. One such mount protects the volume: a leftover service or a rollback can bring
+// an older declaration back.
+Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const std::string& stack,
+                                              const pb::ListServicesResponse& own,
+                                              std::set<std::string> external) {
+  const auto collect = [&stack](const pb::ServiceSpec& spec, bool labelled,
+                                std::set<std::string>* names) {
+    for (const pb::Mount& mount : spec.task().container().mounts()) {
       const auto& labels = mount.volume_options().labels();
       const auto label = labels.find(convert::kNamespace);
-      if (label != labels.end() && label->second == stack) declared.insert(mount.source());
+      if (!mount.source().empty() && labelled == (label != labels.end() && label->second == stack))
+        names->insert(mount.source());
     }
+  };
+  std::set<std::string> declared;
+  for (const pb::Service& service : own.services()) {
+    collect(service.spec(), true, &declared);
+    collect(service.spec(), false, &external);
   }
+  if (declared.empty()) return declared;
+  if (const auto releases = ListReleases(run.client, stack); releases.ok()) {
+    for (const auto& release : *releases) {
+      for (const auto& [name, service] : release.services())
+        collect(service.spec(), false, &external);
+    }
+  } else if (releases.status().code() != Code::kFailedPrecondition) {
+    // That code means that the cluster keeps no history. Any other error may hide a declaration.
+    return releases.status();
+  }
+  for (const std::string& name : external) {
+    if (declared.erase(name) == 0) continue;
+    run.Warn(absl::StrCat("volume ", name,
+                          " is not deleted, because a service, an earlier release or the Compose "
+                          "file uses it as an external volume; `swarmctl volume rm ",
+                          name, ConnectionFlags(run.flags), "` deletes it"));
+  }
+  return declared;
+}
+
+// Moves the volumes that --volumes deletes out of `data`, and returns their names.
+std::set<std::string> TakeOwnVolumes(const std::set<std::string>& declared,
+                                     std::vector<LocalVolume>* data) {
   std::set<std::string> names;
   for (const LocalVolume& copy : *data) {
     const NodeVolume& volume = copy.volume();
@@ -287,11 +318,15 @@ Status RemoveService(Invocation& run, const pb::Service& service) {
   return ReportRemoval(run, "service", NameOf(service), Status::Ok());
 }
 
-Status RemoveStack(Invocation& run, const std::string& name) {
+Status RemoveStack(Invocation& run, const std::string& name,
+                   const std::set<std::string>& external) {
   SWARM_ASSIGN_OR_RETURN(const auto own, ServicesOf(run.client, name));
   SWARM_ASSIGN_OR_RETURN(std::vector<LocalVolume> data, DataOfStack(run, name, own));
   std::set<std::string> to_delete;
-  if (run.flags.Bool("volumes")) to_delete = TakeOwnVolumes(name, own, &data);
+  if (run.flags.Bool("volumes")) {
+    SWARM_ASSIGN_OR_RETURN(const auto declared, DeclaredVolumes(run, name, own, external));
+    to_delete = TakeOwnVolumes(declared, &data);
+  }
   std::vector<LocalVolume> unnamed = data;
   std::erase_if(data,
                 [](const LocalVolume& copy) { return copy.volume().kind() == NodeVolume::SLOT; });

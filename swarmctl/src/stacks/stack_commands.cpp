@@ -157,11 +157,9 @@ Status ShowLogsOfStack(Invocation& run) {
 // Returns why the stack named after the folder may not be the stack that the user means, or "".
 // Compose's `down` removes only the services that the files define, and prefers
 // COMPOSE_PROJECT_NAME.
-Result<std::string> DoubtAboutStack(Invocation& run, const std::string& name) {
+Result<std::string> DoubtAboutStack(Invocation& run, const std::string& name,
+                                    const Result<compose::Project>& project) {
   SWARM_ASSIGN_OR_RETURN(const auto found, ServicesOf(run.client, name));
-  compose::Sources sources = SourcesOf(run);
-  sources.profiles = {"*"};
-  const auto project = compose::ReadProject(sources);
   if (!project.ok()) return "the files cannot be read: " + project.status().message();
   if (const std::string other = project->lookup("COMPOSE_PROJECT_NAME").value_or(name);
       other != name)
@@ -178,8 +176,11 @@ Result<std::string> DoubtAboutStack(Invocation& run, const std::string& name) {
 
 Status RemoveStackOfFolder(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const std::string name, StackOfFolder(run));
-  SWARM_ASSIGN_OR_RETURN(const std::string doubt, DoubtAboutStack(run, name));
-  if (doubt.empty()) return RemoveStack(run, name);
+  compose::Sources sources = SourcesOf(run);
+  sources.profiles = {"*"};
+  const auto project = compose::ReadProject(sources);
+  SWARM_ASSIGN_OR_RETURN(const std::string doubt, DoubtAboutStack(run, name, project));
+  if (doubt.empty()) return RemoveStack(run, name, convert::ExternalVolumeNames(*project));
   return {Code::kFailedPrecondition,
           Escaped("stack " + name + " was not removed, because " + doubt) +
               "\nhint: if you mean this stack, run `swarmctl stack rm " + Escaped(name) +

@@ -128,6 +128,31 @@ volumes: {own: {}, shared: {}, s_external: {external: true}})");
   EXPECT_EQ(manager().GoodCtl({"volume", "ls", "--local", "-q"}), "s_external\n");
 }
 
+TEST_F(StackMountsTest, AnyDeclarationAsExternalProtectsAVolume) {
+  const auto write = [this](const std::string& external) {
+    std::string text = R"(name: s
+services:
+  app: {image: 'tool:1', command: sleep 1000, stop_grace_period: 0s, network_mode: none,
+        volumes: [own:/own, released:/released, written:/written]}
+volumes:
+  own: {})";
+    for (const char* key : {"released", "written"}) {
+      text += std::string("\n  ") + key + ": {name: s_" + key +
+              (key == external ? ", external: true}" : "}");
+    }
+    WriteText(project_ / "compose.yaml", text);
+  };
+  for (const char* external : {"", "released", ""}) {
+    write(external);
+    manager().GoodCtl(Deploy());
+  }
+  write("written");
+  const Finished removed = InFolder({"stack", "rm", "--volumes"});
+  EXPECT_EQ(removed.code, 0) << removed.err;
+  EXPECT_THAT(removed.err, HasSubstr("volume s_released is not deleted"));
+  EXPECT_EQ(manager().GoodCtl({"volume", "ls", "--local", "-q"}), "s_released\ns_written\n");
+}
+
 TEST_F(StackMountsTest, AProjectRunsOnTheNodeThatItsPlanNames) {
   ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
   WriteText(project_ / "compose.yaml", R"(services:
