@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -150,11 +151,12 @@ Status RollBackStack(Invocation& run) {
   const Release* target =
       numbered ? rollout::NumberedRelease(releases, *number) : rollout::DefaultTarget(releases);
   if (target == nullptr) {
+    std::string why = " has no other release that converged";
+    if (std::ranges::count(releases, Release::CONVERGED, &Release::state) > 1)
+      why += ", apart from releases that have the same services or only stopped a service";
     return {Code::kNotFound,
-            Escaped(absl::StrCat(
-                "stack ", stack,
-                numbered ? " keeps no release " + words[1] : " has no other release that converged",
-                "; `swarmctl stack history ", stack, "` lists its releases"))};
+            Escaped(absl::StrCat("stack ", stack, numbered ? " keeps no release " + words[1] : why,
+                                 "; `swarmctl stack history ", stack, "` lists its releases"))};
   }
   if (target->state() != Release::CONVERGED) {
     run.Warn(absl::StrCat("release ", target->number(), " has not converged; its outcome is ",

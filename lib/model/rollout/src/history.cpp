@@ -180,7 +180,9 @@ const Release* DefaultTarget(const Releases& releases) {
     if (release.state() != Release::CONVERGED || IsHalfDeployed(releases, i)) continue;
     const bool differs =
         !runs || !HaveSameServices(WithoutReplicas(release), WithoutReplicas(newest));
-    if (differs && !IsMaintenanceStop(releases, i)) return &release;
+    const bool is_stop = IsMaintenanceStop(releases, i);
+    if (differs && !is_stop) return &release;
+    if (is_stop && runs) continue;
     // Clients spell a service in different ways, so two releases may not really differ.
     if (other_scale == nullptr && !HaveSameServices(release, newest)) other_scale = &release;
   }

@@ -342,6 +342,7 @@ TEST(DefaultTargetTest, IsTheLastOtherReleaseThatConverged) {
   const std::string stopped = scaled("0") + " origin: UPDATE";
   EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("1")}}), 1)
       << "a rollback must not stop the service";
+  EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"a", scaled("1")}}), 0);
   EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("0")}}), 2);
   EXPECT_EQ(target({{"a", scaled("1")}, {"b", stopped}, {"c", scaled("1")}}), 2);
 }
