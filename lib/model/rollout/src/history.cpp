@@ -82,6 +82,19 @@ Release WithoutReplicas(Release release) {
   return release;
 }
 
+// Whether `later` has a migration that `earlier` lacks, or has in another version.
+bool HasNewMigration(const Release& earlier, const Release& later) {
+  Release before;
+  Release after;
+  for (const auto& [name, service] : later.services()) {
+    if (!RanOnce(service)) continue;
+    (*after.mutable_services())[name] = service;
+    if (earlier.services().contains(name))
+      (*before.mutable_services())[name] = earlier.services().at(name);
+  }
+  return !ReleaseChanges(WithoutReplicas(before), WithoutReplicas(after), {}).empty();
+}
+
 // Whether the release follows an incomplete release, and differs from it only in replicas or
 // migrations. Scaling, or removing a migration, does not complete a release that stopped halfway.
 bool IsHalfDeployed(const Releases& releases, int index) {
@@ -166,10 +179,13 @@ const Release* DefaultTarget(const Releases& releases) {
   const Release& newest = releases.Get(releases.size() - 1);
   const bool converged = newest.state() == Release::CONVERGED;
   // If an unfinished rollback is repeated, keep its target rather than the release it was undoing.
-  if (newest.origin() == Release::ROLLBACK && !converged) {
-    const Release* target = NumberedRelease(releases, newest.target());
-    if (target != nullptr && target->state() == Release::CONVERGED) return target;
-  }
+  const Release* restored =
+      newest.origin() == Release::ROLLBACK ? NumberedRelease(releases, newest.target()) : nullptr;
+  if (restored != nullptr && !converged && restored->state() == Release::CONVERGED) return restored;
+  // A release that changed only a migration counts as a step, although a rollback cannot undo it.
+  // Otherwise the rollback would undo the release before it. A rollback keeps the migrations of the
+  // release that it undoes, so its target stands in for it.
+  const Release& current = restored != nullptr ? *restored : newest;
   // If the newest release has converged or is an update under way, prefer a target that differs in
   // more than replicas. If it has failed, any converged release will do.
   const bool runs =
@@ -178,8 +194,8 @@ const Release* DefaultTarget(const Releases& releases) {
   for (int i = releases.size() - 2; i >= 0; --i) {
     const Release& release = releases.Get(i);
     if (release.state() != Release::CONVERGED || IsHalfDeployed(releases, i)) continue;
-    const bool differs =
-        !runs || !HaveSameServices(WithoutReplicas(release), WithoutReplicas(newest));
+    const bool differs = !runs || HasNewMigration(release, current) ||
+                         !HaveSameServices(WithoutReplicas(release), WithoutReplicas(newest));
     const bool is_stop = IsMaintenanceStop(releases, i);
     if (differs && !is_stop) return &release;
     if (is_stop && runs) continue;

@@ -345,6 +345,17 @@ TEST(DefaultTargetTest, IsTheLastOtherReleaseThatConverged) {
   EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"a", scaled("1")}}), 0);
   EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("0")}}), 2);
   EXPECT_EQ(target({{"a", scaled("1")}, {"b", stopped}, {"c", scaled("1")}}), 2);
+  const auto migrated = [&good](const std::string& image) {
+    return good + " services {key: 'm' value {spec {replicated_job {} task {container {image: '" +
+           image + "'}}}}}";
+  };
+  EXPECT_EQ(target({{"a", migrated("1")}, {"b", migrated("1")}, {"b", migrated("2")}}), 2);
+  EXPECT_EQ(target({{"a", migrated("1")}, {"b", migrated("1")}, {"b", good}}), 1);
+  EXPECT_EQ(target({{"a", migrated("1")},
+                    {"b", migrated("1")},
+                    {"c", "state: FAILED"},
+                    {"b", migrated("2") + " origin: ROLLBACK target: 2"}}),
+            1);
 }
 
 TEST_F(StackCommandTest, AVersionConflictIsRetried) {
