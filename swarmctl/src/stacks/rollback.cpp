@@ -8,6 +8,7 @@
 
 #include "cli/registration.h"
 #include "image/calls.h"
+#include "jobs/scheduled.h"
 #include "output/words.h"
 #include "registry/logins.h"
 #include "rollout/rollback.h"
@@ -106,7 +107,10 @@ class StackRollback {
     std::map<std::string, std::string> out;
     std::map<std::string, std::string> later;  // names of the services to be removed, by ID
     for (const pb::Service& service : state.services.services()) {
-      if (IsServiceOf(target_.stack(), service) && !target_.services().contains(NameOf(service)))
+      const auto then = target_.services().find(NameOf(service));
+      const bool may_be_removed =
+          then == target_.services().end() || jobs::RunsOnce(then->second.spec());
+      if (IsServiceOf(target_.stack(), service) && may_be_removed)
         later[service.id()] = NameOf(service);
     }
     // A leader of release 0.4.0 or later retains such volumes, so it may remove every service.

@@ -66,7 +66,11 @@ bool HaveSameServices(Release a, Release b) {
   for (Release* release : {&a, &b}) {
     const auto all = release->services();
     for (const auto& [name, service] : all) {
-      if (!RanOnce(service)) continue;
+      const auto& others = (release == &a ? b : a).services();
+      const auto other = others.find(name);
+      const bool is_server =
+          other != others.end() && !RanOnce(other->second) && KeepsRunning(other->second.spec());
+      if (!RanOnce(service) || is_server) continue;
       a.mutable_services()->erase(name);
       b.mutable_services()->erase(name);
     }
@@ -167,6 +171,15 @@ std::string OutcomeText(const Release& release) {
 
 bool RanOnce(const swarmd::v1::ReleasedService& service) {
   return task_counts::IsJob(service.spec()) ? jobs::RunsOnce(service.spec()) : service.completed();
+}
+
+bool KeepsRunning(const pb::ServiceSpec& spec) {
+  pb::Task ended;
+  ended.mutable_status()->set_state(pb::COMPLETE);
+  *ended.mutable_spec() = spec.task();
+  *ended.mutable_service_annotations() = spec.annotations();
+  *ended.mutable_endpoint()->mutable_ports() = spec.endpoint().ports();
+  return !task_counts::IsJob(spec) && task_counts::HasFailed(ended);
 }
 
 const Release* NumberedRelease(const Releases& releases, std::uint64_t number) {

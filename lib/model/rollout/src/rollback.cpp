@@ -215,10 +215,20 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
     stored[base::ToLower(NameOf(service))] = &service;
   const std::string prefix = target.stack() + "_";
   for (const auto& [name, service] : ServicesIn(target)) {
-    const auto found = stored.extract(base::ToLower(name));
+    auto found = stored.extract(base::ToLower(name));
     if (RanOnce(*service)) {
-      plan.spared[name] = kRunsOnce;
-      continue;
+      if (!found || !KeepsRunning(found.mapped()->spec())) {
+        plan.spared[name] = kRunsOnce;
+        continue;
+      }
+      // It has become a server since, which must not outlive the rollback. Creating a job again
+      // would repeat a migration, so such a server counts as a service that was added later.
+      if (jobs::RunsOnce(service->spec())) {
+        stored.insert(std::move(found));
+        continue;
+      }
+      plan.warnings.push_back(absl::StrCat(
+          "service ", name, " runs once more, because it is a one-off service in ", title));
     }
     ServiceStep& step = plan.services.emplace_back();
     step.key = name.substr(name.starts_with(prefix) ? prefix.size() : 0);
@@ -256,6 +266,9 @@ std::string RollbackSummary(const Release& target, const Release* undone, bool w
     if (!RanOnce(*service) && then != target.services().end() &&
         !ReturningMounts(service->spec(), then->second.spec()).empty())
       absl::StrAppend(&remarks, "; ", name, " mounts its earlier data again");
+    if (then != target.services().end() && RanOnce(then->second) &&
+        !jobs::RunsOnce(then->second.spec()) && KeepsRunning(service->spec()))
+      absl::StrAppend(&remarks, "; ", name, " is a one-off service again");
     if (!service->changed() || !RanOnce(*service)) continue;
     absl::StrAppend(
         &remarks, "; ", name, " of release ", undone->number(),

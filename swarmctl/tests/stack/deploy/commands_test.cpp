@@ -262,13 +262,14 @@ TEST_F(StackCommandTest, AnAtomicDeploymentPrunesOnlyAfterItHasConverged) {
 }
 
 TEST_F(StackCommandTest, ARollbackRetriesAfterALostLeaderAndKeepsDataAndMigrations) {
-  Deploy("services: {a: {image: i}, b: {image: i}, seed: {image: i}}");
+  Deploy("services: {a: {image: i}, b: {image: i}, seed: {image: i, restart: 'no'}}");
   auto kept = Make<swarmd::v1::ListReleasesResponse>(
       "releases { stack: 's' number: 1 state: CONVERGED } releases { number: 2 state: FAILED }");
   auto& first = *kept.mutable_releases(0)->mutable_services();
   for (const auto& [name, service] : services_) *first[name].mutable_spec() = service.spec();
   first["s_seed"].set_completed(true);
-  Deploy("services: {a: {image: j}, b: {image: j}, seed: {image: j}, db: {image: j}}");
+  Deploy(
+      "services: {a: {image: j}, b: {image: j}, seed: {image: j, restart: 'no'}, db: {image: j}}");
   Answer("ListReleases", kept);
   Answer("BeginRelease", Make<swarmd::v1::BeginReleaseResponse>("number: 3 created: true"));
   manager_->streams["ListLocalVolumes"] = [] {
@@ -291,6 +292,27 @@ TEST_F(StackCommandTest, ARollbackRetriesAfterALostLeaderAndKeepsDataAndMigratio
   EXPECT_EQ(services_["s_b"].spec().task().container().image(), "i:latest");
   EXPECT_EQ(manager_->calls["BeginRelease"], 1);
   EXPECT_EQ(manager_->calls["RemoveService"], 0);
+}
+
+TEST_F(StackCommandTest, ARollbackUndoesAServerThatRanOnlyOnceBefore) {
+  Deploy("services: {job: {image: j, restart: always}, once: {image: j, restart: always}}");
+  auto kept = Make<swarmd::v1::ListReleasesResponse>(
+      "releases { stack: 's' number: 1 state: CONVERGED } releases { number: 2 state: CONVERGED }");
+  for (auto& release : *kept.mutable_releases()) {
+    for (const auto& [name, service] : services_)
+      *(*release.mutable_services())[name].mutable_spec() = service.spec();
+  }
+  auto& first = *kept.mutable_releases(0)->mutable_services();
+  first["s_job"].mutable_spec()->mutable_replicated_job();
+  first["s_once"].set_completed(true);
+  first["s_once"].mutable_spec()->mutable_task()->mutable_restart()->set_condition(
+      pb::RestartPolicy::NONE);
+  Answer("ListReleases", kept);
+  const Outcome outcome = Run({"stack", "rollback", "s", "--dry-run"});
+  EXPECT_THAT(outcome.out,
+              AllOf(HasSubstr("s_job would be removed"), HasSubstr("s_once would be updated")))
+      << outcome.err;
+  EXPECT_THAT(outcome.err, HasSubstr("s_once runs once more"));
 }
 
 TEST_F(StackCommandTest, ARollbackNamesNodesAndEndsWithTheAddresses) {

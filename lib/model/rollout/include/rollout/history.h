@@ -28,6 +28,8 @@ std::vector<std::string> HiddenChanges(const swarmd::v1::ReleasedService& before
 
 // Whether the service runs once, like a migration. A Compose file need not mark it as a job.
 bool RanOnce(const swarmd::v1::ReleasedService& service);
+// Whether the service is meant to keep running, so that it cannot be a migration.
+bool KeepsRunning(const pb::ServiceSpec& spec);
 
 // Returns null if no release has this number.
 const Release* NumberedRelease(const Releases& releases, std::uint64_t number);
