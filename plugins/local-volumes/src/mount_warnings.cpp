@@ -48,6 +48,33 @@ std::string ReplicaWarning(const pb::Service& service, const volumes::WrittenDat
          "intended";
 }
 
+// Warns of new mounts below a path at which the service keeps data. Nodes report only whether a
+// whole volume has files, so the plan cannot tell whether any are at that path.
+std::vector<std::string> NestedMountWarnings(const Reader& store, const ServicePtr& before,
+                                             const ServicePtr& next) {
+  const std::vector<MountedCopy> data = DataOf(store, before);
+  std::set<std::string> earlier;
+  for (const pb::Mount& mount : before->spec().task().container().mounts())
+    earlier.insert(volumes::CleanPath(mount.target()));
+  for (const MountedCopy& former : data) earlier.insert(former.target);
+  std::vector<std::string> out;
+  for (const pb::Mount& mount : next->spec().task().container().mounts()) {
+    const std::string path = volumes::CleanPath(mount.target());
+    if (earlier.contains(path)) continue;
+    std::string holder = path;
+    while (holder.starts_with('/') && !earlier.contains(holder)) holder = ParentOf(holder);
+    const auto hidden = std::ranges::find_if(data, [&](const MountedCopy& former) {
+      return former.target == holder && HasFiles(former.copy) &&
+             ChangeWarning(store, former, next).empty();
+    });
+    if (hidden == data.end()) continue;
+    out.push_back(absl::StrCat("the new mount at ", path,
+                               " hides any files at that path: they stay behind in ",
+                               Describe(hidden->copy), ", which is mounted at ", holder));
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string ShortList(std::vector<std::string> items) {
@@ -152,7 +179,7 @@ std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePt
   };
   const auto earlier =
       before ? EveryMountOf(ExampleTask(before, 1), nullptr) : std::vector<VolumeMount>();
-  std::vector<std::string> out;
+  auto out = before ? NestedMountWarnings(store, before, next) : std::vector<std::string>();
   for (const VolumeMount& mount : EveryMountOf(ExampleTask(next, 1), nullptr)) {
     if (mount.folder) continue;
     const auto same = std::ranges::find_if(earlier, [&mount](const VolumeMount& old) {

@@ -29,7 +29,8 @@ std::vector<MountedCopy> DataInUse(const Reader& store, const ServicePtr& servic
 // Returns "" if nothing changes.
 std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next);
 // Warns of mounts that keep their volume's name, but get different files through a subpath or
-// driver options. `before` is null for a new service.
+// driver options, and of new mounts that hide files of another mount. `before` is null for a new
+// service.
 std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePtr& before,
                                             const ServicePtr& next);
 // Warns if the files in a slot's anonymous volume may hide the files of a new image. Otherwise

@@ -515,6 +515,19 @@ TEST_F(DataRulesTest, APlanWarnsIfPgdataNamesAnotherFolder) {
   EXPECT_THAT(PlanOf({db}), HasSubstr("CHANGED_MOUNT PGDATA changes"));
 }
 
+TEST_F(DataRulesTest, APlanWarnsIfANewMountHidesFiles) {
+  Deploy(SpecInStack("shop_db", {"data"}));
+  Report("n1", {Probed("data", Probe("a"))});
+  pb::ServiceSpec db = SpecInStack("shop_db", {"data", "new"});
+  pb::Mount& added = *db.mutable_task()->mutable_container()->mutable_mounts(1);
+  added.set_target("/db/files-2");
+  EXPECT_THAT(PlanOf({db}), Not(HasSubstr("hides")));
+  added.set_target("/db/files/a/b/");
+  EXPECT_THAT(PlanOf({db}),
+              HasSubstr("CHANGED_MOUNT the new mount at /db/files/a/b hides any files at that "
+                        "path: they stay behind in volume data on node n1"));
+}
+
 TEST_F(DataRulesTest, APlanSeesSubpathsAndOptions) {
   pb::ServiceSpec db = SpecInStack("shop_db", {"data", "data"});
   const auto second = [](pb::ServiceSpec& spec) {
