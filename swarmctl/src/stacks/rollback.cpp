@@ -2,11 +2,13 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
 #include "cli/registration.h"
 #include "image/calls.h"
+#include "jobs/scheduled.h"
 #include "output/words.h"
 #include "registry/logins.h"
 #include "rollout/rollback.h"
@@ -105,7 +107,10 @@ class StackRollback {
     std::map<std::string, std::string> out;
     std::map<std::string, std::string> later;  // names of the services to be removed, by ID
     for (const pb::Service& service : state.services.services()) {
-      if (IsServiceOf(target_.stack(), service) && !target_.services().contains(NameOf(service)))
+      const auto then = target_.services().find(NameOf(service));
+      const bool may_be_removed =
+          then == target_.services().end() || jobs::RunsOnce(then->second.spec());
+      if (IsServiceOf(target_.stack(), service) && may_be_removed)
         later[service.id()] = NameOf(service);
     }
     // A leader of release 0.4.0 or later retains such volumes, so it may remove every service.
@@ -150,11 +155,12 @@ Status RollBackStack(Invocation& run) {
   const Release* target =
       numbered ? rollout::NumberedRelease(releases, *number) : rollout::DefaultTarget(releases);
   if (target == nullptr) {
+    std::string why = " has no other release that converged";
+    if (std::ranges::count(releases, Release::CONVERGED, &Release::state) > 1)
+      why += ", apart from releases that have the same services or only stopped a service";
     return {Code::kNotFound,
-            Escaped(absl::StrCat(
-                "stack ", stack,
-                numbered ? " keeps no release " + words[1] : " has no other release that converged",
-                "; `swarmctl stack history ", stack, "` lists its releases"))};
+            Escaped(absl::StrCat("stack ", stack, numbered ? " keeps no release " + words[1] : why,
+                                 "; `swarmctl stack history ", stack, "` lists its releases"))};
   }
   if (target->state() != Release::CONVERGED) {
     run.Warn(absl::StrCat("release ", target->number(), " has not converged; its outcome is ",

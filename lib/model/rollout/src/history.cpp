@@ -66,7 +66,11 @@ bool HaveSameServices(Release a, Release b) {
   for (Release* release : {&a, &b}) {
     const auto all = release->services();
     for (const auto& [name, service] : all) {
-      if (!RanOnce(service)) continue;
+      const auto& others = (release == &a ? b : a).services();
+      const auto other = others.find(name);
+      const bool is_server =
+          other != others.end() && !RanOnce(other->second) && KeepsRunning(other->second.spec());
+      if (!RanOnce(service) || is_server) continue;
       a.mutable_services()->erase(name);
       b.mutable_services()->erase(name);
     }
@@ -80,6 +84,19 @@ Release WithoutReplicas(Release release) {
       service.mutable_spec()->mutable_replicated()->clear_replicas();
   }
   return release;
+}
+
+// Whether `later` has a migration that `earlier` lacks, or has in another version.
+bool HasNewMigration(const Release& earlier, const Release& later) {
+  Release before;
+  Release after;
+  for (const auto& [name, service] : later.services()) {
+    if (!RanOnce(service)) continue;
+    (*after.mutable_services())[name] = service;
+    if (earlier.services().contains(name))
+      (*before.mutable_services())[name] = earlier.services().at(name);
+  }
+  return !ReleaseChanges(WithoutReplicas(before), WithoutReplicas(after), {}).empty();
 }
 
 // Whether the release follows an incomplete release, and differs from it only in replicas or
@@ -156,6 +173,15 @@ bool RanOnce(const swarmd::v1::ReleasedService& service) {
   return task_counts::IsJob(service.spec()) ? jobs::RunsOnce(service.spec()) : service.completed();
 }
 
+bool KeepsRunning(const pb::ServiceSpec& spec) {
+  pb::Task ended;
+  ended.mutable_status()->set_state(pb::COMPLETE);
+  *ended.mutable_spec() = spec.task();
+  *ended.mutable_service_annotations() = spec.annotations();
+  *ended.mutable_endpoint()->mutable_ports() = spec.endpoint().ports();
+  return !task_counts::IsJob(spec) && task_counts::HasFailed(ended);
+}
+
 const Release* NumberedRelease(const Releases& releases, std::uint64_t number) {
   const auto found = std::ranges::find(releases, number, &Release::number);
   return found == releases.end() ? nullptr : &*found;
@@ -166,10 +192,13 @@ const Release* DefaultTarget(const Releases& releases) {
   const Release& newest = releases.Get(releases.size() - 1);
   const bool converged = newest.state() == Release::CONVERGED;
   // If an unfinished rollback is repeated, keep its target rather than the release it was undoing.
-  if (newest.origin() == Release::ROLLBACK && !converged) {
-    const Release* target = NumberedRelease(releases, newest.target());
-    if (target != nullptr && target->state() == Release::CONVERGED) return target;
-  }
+  const Release* restored =
+      newest.origin() == Release::ROLLBACK ? NumberedRelease(releases, newest.target()) : nullptr;
+  if (restored != nullptr && !converged && restored->state() == Release::CONVERGED) return restored;
+  // A release that changed only a migration counts as a step, although a rollback cannot undo it.
+  // Otherwise the rollback would undo the release before it. A rollback keeps the migrations of the
+  // release that it undoes, so its target stands in for it.
+  const Release& current = restored != nullptr ? *restored : newest;
   // If the newest release has converged or is an update under way, prefer a target that differs in
   // more than replicas. If it has failed, any converged release will do.
   const bool runs =
@@ -178,9 +207,11 @@ const Release* DefaultTarget(const Releases& releases) {
   for (int i = releases.size() - 2; i >= 0; --i) {
     const Release& release = releases.Get(i);
     if (release.state() != Release::CONVERGED || IsHalfDeployed(releases, i)) continue;
-    const bool differs =
-        !runs || !HaveSameServices(WithoutReplicas(release), WithoutReplicas(newest));
-    if (differs && !IsMaintenanceStop(releases, i)) return &release;
+    const bool differs = !runs || HasNewMigration(release, current) ||
+                         !HaveSameServices(WithoutReplicas(release), WithoutReplicas(newest));
+    const bool is_stop = IsMaintenanceStop(releases, i);
+    if (differs && !is_stop) return &release;
+    if (is_stop && runs) continue;
     // Clients spell a service in different ways, so two releases may not really differ.
     if (other_scale == nullptr && !HaveSameServices(release, newest)) other_scale = &release;
   }
