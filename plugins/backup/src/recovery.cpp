@@ -106,7 +106,9 @@ bool RecoverVolumes(Job& job, const Repository& repository, const History& good,
       found.ok() ? all.push_back(*found)
                  : missing->push_back(item.Describe() + ": " + found.status().message());
     }
-    const Status status = all.empty() ? Status() : RestoreVolumes(job, repository, all, false);
+    std::vector<std::string> warnings;
+    const Status status =
+        all.empty() ? Status() : RestoreVolumes(job, repository, all, false, "", &warnings);
     if (!status.ok()) missing->push_back(group.front().Describe() + ": " + status.message());
     for (const Restoration& one : status.ok() ? all : std::vector<Restoration>()) {
       const std::string warning = EmptinessWarning(good, one);
@@ -115,6 +117,7 @@ bool RecoverVolumes(Job& job, const Repository& repository, const History& good,
                        (warning.empty() ? "" : ", but " + warning),
                    recovery);
     }
+    for (const std::string& warning : warnings) NoteRestored("WARNING: " + warning, recovery);
     const bool is_temporary = !status.ok() && status.code() != Code::kFailedPrecondition;
     if (is_temporary && std::ranges::any_of(group, HasGlobalUser)) may_start = false;
   }

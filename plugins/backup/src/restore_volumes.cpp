@@ -139,7 +139,7 @@ Status RestoreTogether(Job& job, const Repository& repository, const std::vector
 }  // namespace
 
 Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<Restoration>& all,
-                      bool as_caller, const std::string& part) {
+                      bool as_caller, const std::string& part, std::vector<std::string>* warnings) {
   api::ImportLocalVolumeRequest first;
   if (!part.empty() && Exists(*job.Read(), all.front().target.volume().name()))
     first.set_part(part);
@@ -176,7 +176,9 @@ Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<
     SWARM_ASSIGN_OR_RETURN(const auto response, job.Next<api::VolumeTransfer>(*stream));
     if (!response) return Status::Ok();
     if (response->step() == api::VolumeTransfer::STOPPING) job.Begin("stopping the tasks");
-    if (!response->warning().empty()) job.Warn(response->warning());
+    if (response->warning().empty()) continue;
+    job.Warn(response->warning());
+    if (warnings != nullptr) warnings->push_back(response->warning());
   }
 }
 

@@ -7,8 +7,10 @@ namespace swarm::backup {
 
 // Restores all volumes or none. With `as_caller`, the rights of the job's client apply. If `part`
 // is not empty, only that file or folder is read, and the other files of an existing volume stay.
+// Warnings are also added to `warnings`, for a job that has no client.
 Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<Restoration>& all,
-                      bool as_caller, const std::string& part = "");
+                      bool as_caller, const std::string& part = "",
+                      std::vector<std::string>* warnings = nullptr);
 // Runs RestoreVolumes for the job's client. If the client has disconnected, a failure is stored, so
 // that it appears among the cluster's problems.
 Status RestoreAndReport(Job& job, const Repository& repository, std::vector<Restoration> all,

@@ -384,8 +384,9 @@ void Operation::KeepReplaced(const Copy& staged, const Copy& target) {
                Report(progress_.step(),
                       "the former files of " + (plan_.part.empty() ? "" : plan_.part + " in ") +
                           NameOf(target) +
-                          (staged.has_expires_at() ? " are retained for seven days, as "
-                                                   : " are retained as ") +
+                          (staged.has_expires_at()
+                               ? " are retained for seven days, as "
+                               : " may be newer than the backup, and are retained as ") +
                           Describe(staged));
                Next();
              }));

@@ -150,9 +150,9 @@ Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& 
     if (!moves && WasReported(model))
       target.mutable_volume()->set_executor(model.volume().executor());
     Copy staged = StagingFor(tx, target, plan, now);
-    // After the exchange, `staged` holds the files that the new node had at the folder's path. They
-    // are not an older version of the restored folder, so they must not expire.
-    if (moves && IsFolder(target)) staged.clear_expires_at();
+    // After the exchange, `staged` holds the files that the new node had in the target's place, for
+    // example on a disk that has survived. No backup may have them, so they must not expire.
+    if (moves) staged.clear_expires_at();
     *staged.mutable_volume()->mutable_size() =
         request.restored(static_cast<int>(plan.staged.size())).volume().size();
     plan.staged.push_back(std::move(staged));

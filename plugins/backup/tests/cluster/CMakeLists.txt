@@ -4,6 +4,7 @@ swarm_add_namespace_test(backup_executors_test day_test.py backups ExecutorsTest
 swarm_add_namespace_test(backup_files_test parts_test.py backups FilesTest)
 swarm_add_namespace_test(backup_stack_test parts_test.py backups StackTest)
 swarm_add_namespace_test(backup_generations_test parts_test.py backups GenerationsTest)
+swarm_add_namespace_test(backup_leftovers_test parts_test.py backups LeftoversTest)
 swarm_add_namespace_test(backup_recovery_test recovery_test.py backups)
 swarm_add_namespace_test(backup_databases_test databases_test.py backups)
 swarm_add_namespace_test(backup_kills_test faults_test.py backups KillsTest)

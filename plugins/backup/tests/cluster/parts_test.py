@@ -323,5 +323,33 @@ class GenerationsTest(Rig):
             "init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key", at=3, code=255))
 
 
+class LeftoversTest(Rig):
+    """All nodes are lost, but a disk survives with data that is newer than the backup."""
+
+    def recover(self):
+        self.cut_power(1)
+        self.cut_power(2)
+        self.add_host(3)
+        self.manager = 3
+        return self.attempt("init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key")
+
+    def keep_newer_files(self, recovered):
+        self.assertIn(b"the former files of shop_a may be newer than the backup", recovered.stdout)
+        self.assertEqual(Path("device/row").read_text(), "saved\n")
+        retained = self.volumes()["volume-shop-a.replaced-1"]
+        self.assertFalse(retained.get("expires_at"))
+        self.assertEqual(Path(retained["volume"]["path"], "row").read_text(), "newer\n")
+
+    def test(self):
+        self.start_cluster(2)
+        shell("mkdir device; echo saved > device/row")
+        options = {"type": "none", "o": "bind", "device": str(Path("device").resolve())}
+        self.deploy({"db": service("sleep 9999", ["a:/a"])}, volumes={"a": {"driver_opts": options}})
+        self.ctl("backup", "run")
+        shell("echo newer > device/row")
+        recovered = self.recover()
+        self.keep_newer_files(recovered)
+
+
 if __name__ == "__main__":
     main("restic", "crun")
