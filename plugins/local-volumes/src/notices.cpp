@@ -100,7 +100,8 @@ class ServiceNotices {
   void AddLeftBehind() {
     for (const Copy& copy : copies_) {
       const Copy::Claim* claim = FindClaim(copy, name_);
-      if (!claim) continue;
+      // A copy that a backup has replaced matters again only if its node returns.
+      if (!claim || (!IsCurrent(copy) && !CanBeAsked(NodeOf(store_, copy).get()))) continue;
       for (const std::uint64_t slot : claim->departed_slots()) {
         if (!Uses(copy, slot) || TasksOf(store_, By::Slot(service_->id(), slot)).empty()) continue;
         if (IsUnwritten(copy.volume())) continue;

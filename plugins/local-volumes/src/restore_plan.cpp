@@ -113,6 +113,20 @@ Status FollowRestoredFolder(Transaction& tx, const Copy& folder, const std::stri
   return Status::Ok();
 }
 
+// Records that the slots of `former` have left it. Its node may return with data that is newer than
+// the backup, which is then reported as left behind.
+Status RecordDeparture(Transaction& tx, const Copy& former) {
+  auto retained = GetCopy(tx, NameOf(former), former.node_id());
+  if (!retained) return Status::Ok();
+  for (const Copy::Claim& claim : former.claims()) {
+    if (claim.slots().empty()) continue;
+    Copy::Claim& departed = *retained->add_claims() = claim;
+    departed.mutable_departed_slots()->MergeFrom(claim.slots());
+    departed.clear_slots();
+  }
+  return PutCopy(tx, *retained);
+}
+
 }  // namespace
 
 Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& request,
@@ -177,8 +191,10 @@ Status SwitchRestored(Transaction& tx, const api::ImportLocalVolumeRequest& requ
     const Copy& wanted = request.restored(static_cast<int>(i));
     const Copy& target = plan.targets[i];
     const bool moves = wanted.node_id() != target.node_id();
+    const auto former = GetCopy(tx, NameOf(wanted), wanted.node_id());
     SWARM_RETURN_IF_ERROR(
         Switch(tx, {.sources = moves ? Copies{wanted} : Copies(), .targets = {target}}, now));
+    if (moves && former) SWARM_RETURN_IF_ERROR(RecordDeparture(tx, *former));
     if (moves && IsFolder(target))
       SWARM_RETURN_IF_ERROR(FollowRestoredFolder(tx, target, wanted.node_id()));
   }

@@ -1,4 +1,5 @@
 // Tests where the plugin local-volumes lets tasks run.
+#include "restore_plan.h"
 #include "slots/standbys.h"
 #include "volume_world.h"
 
@@ -53,6 +54,27 @@ TEST_F(LocalVolumesTest, EarlierDefaultsFailOverAndReportTheDataLeftBehind) {
   EXPECT_EQ(Place("db"), second);
   EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("volume data on node n1"));
   EXPECT_THAT(Call(ForgetNow, "data"), HasSubstr("choose one with --node"));
+  EXPECT_EQ(Call(ForgetNow, "data", "n1"), "");
+  EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
+}
+
+Result<Plan> RestoreDataOfN1(Transaction& tx, const api::LocalVolumeRequest& /*request*/) {
+  api::ImportLocalVolumeRequest request;
+  *request.add_restored() = GetCopy(tx, "data", "n1").value_or(Copy());
+  SWARM_ASSIGN_OR_RETURN(Plan plan, BeginRestore(tx, request, {}));
+  SWARM_RETURN_IF_ERROR(SwitchRestored(tx, request, plan, {}));
+  SWARM_RETURN_IF_ERROR(Unlock(tx, plan.targets.front()));
+  return plan;
+}
+
+TEST_F(LocalVolumesTest, ACopyThatABackupHasReplacedIsReportedOnceItsNodeReturns) {
+  Start(3);
+  AddOnN1("db", {"data"});
+  SetState("n1", pb::NodeStatus::DOWN);
+  ASSERT_EQ(Call(RestoreDataOfN1, "data"), "");
+  EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
+  SetState("n1", pb::NodeStatus::READY);
+  EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("volume data on node n1"));
   EXPECT_EQ(Call(ForgetNow, "data", "n1"), "");
   EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
 }
