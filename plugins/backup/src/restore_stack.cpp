@@ -308,16 +308,25 @@ class StackBuilder {
                            job_.Call<api::ListImagesResponse>("/swarmd.v1.Images/ListImages",
                                                               api::ListImagesRequest()));
     std::string tagged = rollout::DigestsOfTags(present).by_tag[image];
+    // The list also has the images that only lost nodes had.
+    const auto is_available = [&](const std::string& wanted) {
+      return std::ranges::any_of(present.images(), [&](const api::Image& one) {
+        return one.digest() == wanted && std::ranges::any_of(one.nodes(), [&](const auto& node) {
+                 return IsReady(*job_.Read(), node);
+               });
+      });
+    };
     for (const std::string& id : saved_.state.images()) {
       const Backup* found = FindById(good_, id);
       if (found == nullptr ||
           (digest.empty() ? rollout::FamiliarImage(found->name()) != image
                           : found->checksum() != digest) ||
-          std::ranges::count(present.images(), found->checksum(), &api::Image::digest) > 0)
+          is_available(found->checksum()))
         continue;
       Backup loaded = *found;
-      // Restore the tag only if it is unused, because other services may follow it.
-      if (tagged.empty() && rollout::FamiliarImage(found->name()) == image) {
+      // Restore the tag only if it means no other image, because other services may follow it.
+      if ((tagged.empty() || tagged == found->checksum()) &&
+          rollout::FamiliarImage(found->name()) == image) {
         tagged = found->checksum();
       } else if (rollout::DigestIn(found->name()).empty()) {
         loaded.set_name(found->name().substr(0, found->name().rfind(':')) + "@" +

@@ -60,10 +60,10 @@ class BackupRig(NamespaceCluster):
     def attempt(self, *arguments, at=None, **more):
         return super().attempt(*arguments, at=at or self.manager, **more)
 
-    def load_image(self, content="1"):
+    def load_image(self, content="1", name="box:1"):
         links = [("bin/sh", "/busybox"), ("bin/busybox", "/busybox"), ("lib", "usr/lib"),
                  ("lib64", "usr/lib64")]
-        self.ctl("image", "load", "-", data=image_archive("box:1", {"Env": [f"CONTENT={content}"]}, links))
+        self.ctl("image", "load", "-", data=image_archive(name, {"Env": [f"CONTENT={content}"]}, links))
 
     def deploy(self, services, stack="shop", **more):
         sources = {mount.split(":")[0] for one in services.values() for mount in one["volumes"]}

@@ -340,8 +340,20 @@ class LeftoversTest(Rig):
         self.assertFalse(retained.get("expires_at"))
         self.assertEqual(Path(retained["volume"]["path"], "row").read_text(), "newer\n")
 
+    def save_and_remove_a_stack(self):
+        self.load_image("old", "old:1")
+        self.deploy({"web": service("sleep 9999", image="old:1", ports=["8080:80"])}, "old")
+        self.ctl("backup", "run")
+        self.ctl("stack", "rm", "old")
+
+    def restore_the_removed_stack(self):
+        restore = "backup", "restore", "--stack", "old", "--services"
+        self.ctl(*restore)
+        self.assertEqual(self.inside("echo $CONTENT", "old_web"), "old")
+
     def test(self):
         self.start_cluster(2)
+        self.save_and_remove_a_stack()
         shell("mkdir device; echo saved > device/row")
         options = {"type": "none", "o": "bind", "device": str(Path("device").resolve())}
         self.deploy({"db": service("sleep 9999", ["a:/a"])}, volumes={"a": {"driver_opts": options}})
@@ -349,6 +361,8 @@ class LeftoversTest(Rig):
         shell("echo newer > device/row")
         recovered = self.recover()
         self.keep_newer_files(recovered)
+        self.ctl("backup", "resume")
+        self.restore_the_removed_stack()
 
 
 if __name__ == "__main__":
