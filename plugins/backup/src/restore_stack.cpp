@@ -351,6 +351,30 @@ class StackBuilder {
   const std::shared_ptr<Channel> channel_;
 };
 
+// Waits until the stack's release has created its services, and returns the release's failure. The
+// wait ends at `deadline`, because a service may wait for a long migration.
+Status AwaitServices(Job& job, const std::string& stack, SteadyTime deadline) {
+  api::WatchReleaseRequest request;
+  request.set_stack(stack);
+  std::string failure;
+  while (job.shared().component.SteadyNow() < deadline) {
+    SWARM_ASSIGN_OR_RETURN(const auto progress, job.Call<api::RolloutProgress>(
+                                                    "/swarmd.v1.Releases/WatchRelease", request));
+    for (const api::RolloutEvent& event : progress.events()) {
+      if (event.kind() == api::RolloutEvent::FAILURE) failure = event.text();
+    }
+    if (progress.failed()) {
+      return {Code::kFailedPrecondition, "stack " + stack +
+                                             " was not deployed completely: " + failure +
+                                             "\nhint: remove the cause, and repeat the command"};
+    }
+    if (progress.done()) break;
+    request.set_id(progress.id());
+    *request.mutable_cursor() = progress.cursor();
+  }
+  return Status::Ok();
+}
+
 }  // namespace
 
 Status RestoreStack(Job& job, const api::BackupRequest& request) {
@@ -385,6 +409,8 @@ Status RestoreStack(Job& job, const api::BackupRequest& request) {
   SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request, existing, copies));
   job.Begin("creating the services");
   SWARM_RETURN_IF_ERROR(StackBuilder(job, repository, good, saved).Deploy(stack, existing));
+  SWARM_RETURN_IF_ERROR(
+      AwaitServices(job, stack, job.shared().component.SteadyNow() + std::chrono::seconds(20)));
   job.Report("Stack " + stack + " is being deployed as it was at " +
              kit::DateText(InstantOf(saved.state)) + "; `swarmctl stack watch " +
              base::ShellWord(stack) + "` follows the release");

@@ -348,6 +348,9 @@ class LeftoversTest(Rig):
 
     def restore_the_removed_stack(self):
         restore = "backup", "restore", "--stack", "old", "--services"
+        self.deploy({"web": service("sleep 9999", ports=["8080:80"])}, "other")
+        self.assertIn("port '8080' is already in use", self.ctl(*restore, code=255))
+        self.ctl("stack", "rm", "other")
         self.ctl(*restore)
         self.assertEqual(self.inside("echo $CONTENT", "old_web"), "old")
 
