@@ -54,9 +54,9 @@ bool HasGlobalUser(const Item& item) {
                              [](const auto& user) { return user.second->spec().has_global(); });
 }
 
-// Returns whether the copy of a lost node is not needed: the service is global, and each remaining
-// node has its own copy.
-bool IsSpareCopy(const Reader& store, const Item& item) {
+// Returns whether no node can take the copy of a lost node, because the service is global and each
+// remaining node has its own copy.
+bool HasCopyOnEachNode(const Reader& store, const Item& item) {
   const auto nodes = store.Find<pb::Node>(By::All()).value();
   return HasGlobalUser(item) && std::ranges::all_of(nodes, [&](const auto& node) {
            return !IsReady(store, node->id()) ||
@@ -77,6 +77,21 @@ bool HasOwnContent(Job& job, const Item& item) {
          });
 }
 
+// The copies of a global service are not replicas, so a copy with files counts as missing.
+void NoteSurplusCopy(const History& good, const Item& item, api::Recovery* recovery,
+                     std::vector<std::string>* missing) {
+  const auto found = RestorationOf(good, item);
+  if (!found.ok()) return missing->push_back(item.Describe() + ": " + found.status().message());
+  const Backup& backup = found->backup;
+  if (backup.kind() == Backup::VOLUME && backup.file_bytes() == 0)
+    return NoteRestored("not " + item.Describe() + ", which was empty", recovery);
+  missing->push_back(
+      item.Describe() +
+      ": each node already has another copy for its global service\nhint: add a node. "
+      "If its task starts empty, run `swarmctl backup restore " +
+      base::ShellWord(item.name()) + " --id " + backup.id() + " --node NODE`");
+}
+
 // Restores the volumes in `lost`, and adds each failure to `missing`. Returns whether tasks may
 // start.
 bool RecoverVolumes(Job& job, const Repository& repository, const History& good, const Items& lost,
@@ -94,10 +109,8 @@ bool RecoverVolumes(Job& job, const Repository& repository, const History& good,
   }
   bool may_start = true;
   for (const Items& group : GroupsOf(lost)) {
-    if (IsSpareCopy(*job.Read(), group.front())) {
-      NoteRestored("not " + group.front().Describe() +
-                       ", because each node already has a copy for its global service",
-                   recovery);
+    if (HasCopyOnEachNode(*job.Read(), group.front())) {
+      for (const Item& item : group) NoteSurplusCopy(good, item, recovery, missing);
       continue;
     }
     std::vector<Restoration> all;

@@ -360,10 +360,14 @@ class LeftoversTest(Rig):
         shell("mkdir device; echo saved > device/row")
         options = {"type": "none", "o": "bind", "device": str(Path("device").resolve())}
         self.deploy({"db": service("sleep 9999", ["a:/a"])}, volumes={"a": {"driver_opts": options}})
+        self.deploy({"db": service("hostname >> /a/row; sleep 9999", ["a:/a"], deploy={"mode": "global"})},
+                    "shards")
         self.ctl("backup", "run")
         shell("echo newer > device/row")
         recovered = self.recover()
         self.keep_newer_files(recovered)
+        self.assertEqual(recovered.returncode, 255)
+        self.assertRegex(recovered.stderr, rb"volume shards_a on node n[12]: each node already has another")
         self.ctl("backup", "resume")
         self.restore_the_removed_stack()
 
