@@ -308,16 +308,25 @@ class StackBuilder {
                            job_.Call<api::ListImagesResponse>("/swarmd.v1.Images/ListImages",
                                                               api::ListImagesRequest()));
     std::string tagged = rollout::DigestsOfTags(present).by_tag[image];
+    // The list also has the images that only lost nodes had.
+    const auto is_available = [&](const std::string& wanted) {
+      return std::ranges::any_of(present.images(), [&](const api::Image& one) {
+        return one.digest() == wanted && std::ranges::any_of(one.nodes(), [&](const auto& node) {
+                 return IsReady(*job_.Read(), node);
+               });
+      });
+    };
     for (const std::string& id : saved_.state.images()) {
       const Backup* found = FindById(good_, id);
       if (found == nullptr ||
           (digest.empty() ? rollout::FamiliarImage(found->name()) != image
                           : found->checksum() != digest) ||
-          std::ranges::count(present.images(), found->checksum(), &api::Image::digest) > 0)
+          is_available(found->checksum()))
         continue;
       Backup loaded = *found;
-      // Restore the tag only if it is unused, because other services may follow it.
-      if (tagged.empty() && rollout::FamiliarImage(found->name()) == image) {
+      // Restore the tag only if it means no other image, because other services may follow it.
+      if ((tagged.empty() || tagged == found->checksum()) &&
+          rollout::FamiliarImage(found->name()) == image) {
         tagged = found->checksum();
       } else if (rollout::DigestIn(found->name()).empty()) {
         loaded.set_name(found->name().substr(0, found->name().rfind(':')) + "@" +
@@ -341,6 +350,30 @@ class StackBuilder {
   const SavedStack& saved_;
   const std::shared_ptr<Channel> channel_;
 };
+
+// Waits until the stack's release has created its services, and returns the release's failure. The
+// wait ends at `deadline`, because a service may wait for a long migration.
+Status AwaitServices(Job& job, const std::string& stack, SteadyTime deadline) {
+  api::WatchReleaseRequest request;
+  request.set_stack(stack);
+  std::string failure;
+  while (job.shared().component.SteadyNow() < deadline) {
+    SWARM_ASSIGN_OR_RETURN(const auto progress, job.Call<api::RolloutProgress>(
+                                                    "/swarmd.v1.Releases/WatchRelease", request));
+    for (const api::RolloutEvent& event : progress.events()) {
+      if (event.kind() == api::RolloutEvent::FAILURE) failure = event.text();
+    }
+    if (progress.failed()) {
+      return {Code::kFailedPrecondition, "stack " + stack +
+                                             " was not deployed completely: " + failure +
+                                             "\nhint: remove the cause, and repeat the command"};
+    }
+    if (progress.done()) break;
+    request.set_id(progress.id());
+    *request.mutable_cursor() = progress.cursor();
+  }
+  return Status::Ok();
+}
 
 }  // namespace
 
@@ -376,6 +409,8 @@ Status RestoreStack(Job& job, const api::BackupRequest& request) {
   SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request, existing, copies));
   job.Begin("creating the services");
   SWARM_RETURN_IF_ERROR(StackBuilder(job, repository, good, saved).Deploy(stack, existing));
+  SWARM_RETURN_IF_ERROR(
+      AwaitServices(job, stack, job.shared().component.SteadyNow() + std::chrono::seconds(20)));
   job.Report("Stack " + stack + " is being deployed as it was at " +
              kit::DateText(InstantOf(saved.state)) + "; `swarmctl stack watch " +
              base::ShellWord(stack) + "` follows the release");

@@ -113,6 +113,20 @@ Status FollowRestoredFolder(Transaction& tx, const Copy& folder, const std::stri
   return Status::Ok();
 }
 
+// Records that the slots of `former` have left it. Its node may return with data that is newer than
+// the backup, which is then reported as left behind.
+Status RecordDeparture(Transaction& tx, const Copy& former) {
+  auto retained = GetCopy(tx, NameOf(former), former.node_id());
+  if (!retained) return Status::Ok();
+  for (const Copy::Claim& claim : former.claims()) {
+    if (claim.slots().empty()) continue;
+    Copy::Claim& departed = *retained->add_claims() = claim;
+    departed.mutable_departed_slots()->MergeFrom(claim.slots());
+    departed.clear_slots();
+  }
+  return PutCopy(tx, *retained);
+}
+
 }  // namespace
 
 Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& request,
@@ -150,9 +164,9 @@ Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& 
     if (!moves && WasReported(model))
       target.mutable_volume()->set_executor(model.volume().executor());
     Copy staged = StagingFor(tx, target, plan, now);
-    // After the exchange, `staged` holds the files that the new node had at the folder's path. They
-    // are not an older version of the restored folder, so they must not expire.
-    if (moves && IsFolder(target)) staged.clear_expires_at();
+    // After the exchange, `staged` holds the files that the new node had in the target's place, for
+    // example on a disk that has survived. No backup may have them, so they must not expire.
+    if (moves) staged.clear_expires_at();
     *staged.mutable_volume()->mutable_size() =
         request.restored(static_cast<int>(plan.staged.size())).volume().size();
     plan.staged.push_back(std::move(staged));
@@ -177,8 +191,10 @@ Status SwitchRestored(Transaction& tx, const api::ImportLocalVolumeRequest& requ
     const Copy& wanted = request.restored(static_cast<int>(i));
     const Copy& target = plan.targets[i];
     const bool moves = wanted.node_id() != target.node_id();
+    const auto former = GetCopy(tx, NameOf(wanted), wanted.node_id());
     SWARM_RETURN_IF_ERROR(
         Switch(tx, {.sources = moves ? Copies{wanted} : Copies(), .targets = {target}}, now));
+    if (moves && former) SWARM_RETURN_IF_ERROR(RecordDeparture(tx, *former));
     if (moves && IsFolder(target))
       SWARM_RETURN_IF_ERROR(FollowRestoredFolder(tx, target, wanted.node_id()));
   }

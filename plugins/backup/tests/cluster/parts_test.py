@@ -323,5 +323,54 @@ class GenerationsTest(Rig):
             "init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key", at=3, code=255))
 
 
+class LeftoversTest(Rig):
+    """All nodes are lost, but a disk survives with data that is newer than the backup."""
+
+    def recover(self):
+        self.cut_power(1)
+        self.cut_power(2)
+        self.add_host(3)
+        self.manager = 3
+        return self.attempt("init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key")
+
+    def keep_newer_files(self, recovered):
+        self.assertIn(b"the former files of shop_a may be newer than the backup", recovered.stdout)
+        self.assertEqual(Path("device/row").read_text(), "saved\n")
+        retained = self.volumes()["volume-shop-a.replaced-1"]
+        self.assertFalse(retained.get("expires_at"))
+        self.assertEqual(Path(retained["volume"]["path"], "row").read_text(), "newer\n")
+
+    def save_and_remove_a_stack(self):
+        self.load_image("old", "old:1")
+        self.deploy({"web": service("sleep 9999", image="old:1", ports=["8080:80"])}, "old")
+        self.ctl("backup", "run")
+        self.ctl("stack", "rm", "old")
+
+    def restore_the_removed_stack(self):
+        restore = "backup", "restore", "--stack", "old", "--services"
+        self.deploy({"web": service("sleep 9999", ports=["8080:80"])}, "other")
+        self.assertIn("port '8080' is already in use", self.ctl(*restore, code=255))
+        self.ctl("stack", "rm", "other")
+        self.ctl(*restore)
+        self.assertEqual(self.inside("echo $CONTENT", "old_web"), "old")
+
+    def test(self):
+        self.start_cluster(2)
+        self.save_and_remove_a_stack()
+        shell("mkdir device; echo saved > device/row")
+        options = {"type": "none", "o": "bind", "device": str(Path("device").resolve())}
+        self.deploy({"db": service("sleep 9999", ["a:/a"])}, volumes={"a": {"driver_opts": options}})
+        self.deploy({"db": service("hostname >> /a/row; sleep 9999", ["a:/a"], deploy={"mode": "global"})},
+                    "shards")
+        self.ctl("backup", "run")
+        shell("echo newer > device/row")
+        recovered = self.recover()
+        self.keep_newer_files(recovered)
+        self.assertEqual(recovered.returncode, 255)
+        self.assertRegex(recovered.stderr, rb"volume shards_a on node n[12]: each node already has another")
+        self.ctl("backup", "resume")
+        self.restore_the_removed_stack()
+
+
 if __name__ == "__main__":
     main("restic", "crun")
