@@ -84,6 +84,7 @@ class KernelSwitch final : public Switch {
  private:
   Status OpenKernel();
   Status Adopt();
+  Status RecreateUplinkIfDeleted();
   Status RemoveOrphans();
   Status SetOtherNetworksRules();
   Status ReadTunnelAddress();
@@ -117,6 +118,7 @@ class KernelSwitch final : public Switch {
   std::optional<SwitchKernel> kernel_;
   links::Prefix gateway_;
   UplinkEnds ends_;
+  bool uplink_deleted_ = false;  // stays set until every step of the repair has succeeded
   base::IpAddress tunnel_address_;
   base::IpAddress local_address_;  // equals `tunnel_address_`, except behind NAT
   bool uses_ipv6_ = false;

@@ -182,6 +182,27 @@ void KernelSwitch::SetTunnelAddress(const std::string& address,
   WarnIfFailed(ReadTunnelAddress(), "Cannot use an address for tunnels", address);
 }
 
+Status KernelSwitch::RecreateUplinkIfDeleted() {
+  if (kernel_->host_links.Find(name()).status().code() == Code::kNotFound) uplink_deleted_ = true;
+  if (!uplink_deleted_) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(ends_, ConnectUplink(*kernel_, name()));
+  SWARM_RETURN_IF_ERROR(MakeUplinkRules(*kernel_, name(), ends_, gateway_));
+  if (uses_ipv6_) SWARM_RETURN_IF_ERROR(ConnectIpv6(*kernel_, name(), ends_, gateway_));
+  // The kernel has removed the return routes of published ports together with the interface.
+  // PublishedPorts sets its rules and routes again when it finds that its tables are missing.
+  std::vector<links::FilterTable> tables;
+  SWARM_RETURN_IF_ERROR(kernel_->host.Inside([&] {
+    tables = TablesOnHost();
+    return Status::Ok();
+  }));
+  std::erase_if(tables, [this](const links::FilterTable& table) { return table.name != name(); });
+  if (!tables.empty()) SWARM_RETURN_IF_ERROR(RulesOnHost(RemovalOfTables(tables, name())));
+  uplink_deleted_ = false;
+  log_.Warn("The interface for the tasks' traffic was deleted, and has been created again",
+            {{"interface", name()}});
+  return Status::Ok();
+}
+
 Status KernelSwitch::Maintain() {
   if (!open()) return NotOpen();
   const Status started = StartHelper(kernel_->inside);
@@ -202,6 +223,7 @@ Status KernelSwitch::Maintain() {
   }));
   if (advice != firewall_advice_ && !advice.empty()) log_.Warn(advice);
   firewall_advice_ = std::move(advice);
+  SWARM_RETURN_IF_ERROR(RecreateUplinkIfDeleted());
   SWARM_RETURN_IF_ERROR(RepairUplink(*kernel_, name(), ends_, uses_ipv6_));
   // Look for orphans again: the kernel may have removed a dead switch's uplink after this switch
   // was opened.
@@ -225,6 +247,7 @@ void KernelSwitch::Remove() {
   guard_.tunnel_ids.clear();
   guard_rules_.clear();
   uses_ipv6_ = false;
+  uplink_deleted_ = false;
   kernel_.reset();
   holder_->End();
   holder_.reset();

@@ -104,6 +104,25 @@ TEST_F(SwitchFaultsTest, AHelperThatIsKilledOrHangsIsReplaced) {
   EXPECT_TRUE(hosts_->Clean(0)) << hosts_->Rules(0);
 }
 
+TEST_F(SwitchFaultsTest, ADeletedUplinkIsCreatedAgain) {
+  const auto node = hosts_->Make(0, "node");
+  ASSERT_EQ(hosts_->Open(0, *node), Status::Ok());
+  const TestTask task;
+  ASSERT_TRUE(
+      node->Plug({.task_id = "t", .network_namespace = task.path(), .interfaces = {}}).ok());
+  const std::string ports_table = "table ip " + node->name() + " {";
+  ASSERT_EQ(node->RulesOnHost(ports_table + "\n}\n"), Status::Ok());
+  const std::string host_end = node->host_end();
+  hosts_->Shell(0, "ip link delete " + node->name());
+  EXPECT_EQ(node->Maintain(), Status::Ok());
+  EXPECT_EQ(node->host_end(), host_end) << "tasks have this address in /etc/hosts";
+  EXPECT_EQ(ReachedFrom(task.space, hosts_->At(1), hosts_->Ip(1)), hosts_->Ip(0));
+  EXPECT_THAT(hosts_->Rules(0), testing::Not(HasSubstr(ports_table)))
+      << "the missing table makes PublishedPorts restore its routes";
+  node->Remove();
+  EXPECT_TRUE(hosts_->Clean(0)) << hosts_->Rules(0);
+}
+
 TEST_F(SwitchFaultsTest, TheNextRunCleansUpAfterOwnerAndHelperWereKilled) {
   const pid_t owner = StartOwner("node", 4097, 4, 0);
   const pid_t other = StartOwner("other", 4098, 4, 0);
