@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "constraint/availability.h"
@@ -14,6 +16,7 @@
 #include "constraint/platforms.h"
 #include "output/words.h"
 #include "privileges/labels.h"
+#include "privileges/publish_addresses.h"
 #include "supervisor/log_driver.h"
 #include "supervisor/setup.h"
 
@@ -218,7 +221,56 @@ Finding TryOciOutput(const ServiceOnNode& candidate) {
   return Obstacle{"logging", valid.message()};
 }
 
+// Maps the number and protocol of each port in mode host to its addresses. Leaves out ports that
+// are open at all addresses, and services that keep no task running.
+std::map<std::pair<std::uint32_t, int>, std::vector<std::string>> PortsAtAddresses(
+    const pb::ServiceSpec& spec) {
+  std::map<std::pair<std::uint32_t, int>, std::vector<std::string>> out;
+  const auto labels = privileges::ReadLabels(spec);
+  if (!labels.ok() || labels->publish_address.empty() ||
+      (!spec.has_global() && spec.replicated().replicas() == 0)) {
+    return out;
+  }
+  const auto ports = privileges::ResolveAddresses(labels->publish_address, spec.endpoint().ports());
+  if (!ports.ok()) return out;
+  for (const auto& [port, addresses] : *ports) {
+    if (port.published_port() != 0 && !addresses.empty())
+      out[{port.published_port(), port.protocol()}] = addresses;
+  }
+  return out;
+}
+
+std::set<const pb::Node*> NodesMatchingConstraints(const pb::ServiceSpec& spec,
+                                                   const services::ClusterFacts& cluster) {
+  const auto constraints = constraint::Parse(spec.task().placement().constraints());
+  std::set<const pb::Node*> out;
+  for (const pb::Node& node : cluster.nodes) {
+    if (!constraints.ok() || constraint::Match(*constraints, node)) out.insert(&node);
+  }
+  return out;
+}
+
 }  // namespace
+
+std::vector<PortClash> FindPortClashes(const std::vector<const pb::ServiceSpec*>& specs,
+                                       const services::ClusterFacts& cluster) {
+  std::vector<PortClash> out;
+  std::map<std::pair<std::uint32_t, int>, std::pair<std::size_t, std::vector<std::string>>> first;
+  for (std::size_t i = 0; i < specs.size(); ++i) {
+    std::set<std::size_t> compared;  // so that a range of ports is reported once
+    for (const auto& [port, addresses] : PortsAtAddresses(*specs[i])) {
+      const auto& [other, other_addresses] = first.try_emplace(port, i, addresses).first->second;
+      if (other == i || addresses == other_addresses || !compared.insert(other).second) continue;
+      auto nodes = NodesMatchingConstraints(*specs[i], cluster);
+      auto common = NodesMatchingConstraints(*specs[other], cluster);
+      // `merge` leaves in its argument the nodes that both sets have.
+      nodes.merge(common);
+      if (common.empty() && !cluster.nodes.empty()) continue;
+      out.push_back({i, other, port.first, nodes.size() == 1});
+    }
+  }
+  return out;
+}
 
 std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
                                      const services::ClusterFacts& cluster) {

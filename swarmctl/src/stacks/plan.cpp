@@ -120,6 +120,7 @@ class Planner {
     RepeatMigrations();
     AskForNewestImages();
     PlanPorts(state_.services.services(), &plan_);
+    ReportPortClashes();
     AddEffects();
     const std::set<std::string> used = PayloadsUsedAfterwards();
     plan_.secrets.obsolete = secrets_.Obsolete(used);
@@ -480,6 +481,23 @@ class Planner {
     list.push_back(absl::StrCat(place == service.key_places.end() ? service.place : place->second,
                                 ": service ", step.name(), ": ", kRunsNowhere, obstacle->text));
     return true;
+  }
+
+  void ReportPortClashes() {
+    std::vector<const pb::ServiceSpec*> specs;
+    specs.reserve(plan_.services.size());
+    for (const ServiceStep& step : plan_.services) specs.push_back(&step.spec);
+    for (const PortClash& clash : FindPortClashes(specs, facts_)) {
+      const ServiceStep& step = plan_.services[clash.service];
+      const ServiceStep& other = plan_.services[clash.other];
+      const bool refused = stack_.follows_compose && clash.certain &&
+                           (step.action != Action::kNone || other.action != Action::kNone);
+      std::vector<std::string>& list = refused ? plan_.obstacles : plan_.warnings;
+      list.push_back(absl::StrCat(
+          step.where, ": port ", clash.port, " is also published by service ", other.key,
+          ", and two services cannot share a port number on one node, even at different "
+          "addresses; choose another port, or place them on different nodes"));
+    }
   }
 
   void WarnOfService(const ServiceStep& step, bool has_obstacle) {

@@ -160,6 +160,29 @@ TEST_F(PlanTest, AServiceThatMayRunLaterIsNotRefused) {
   EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
 }
 
+TEST_F(PlanTest, OnePortNumberAtTwoAddressesNeedsTwoNodes) {
+  follows_compose_ = true;
+  AddOciNode().mutable_description()->set_hostname("n1");
+  const auto file = [](const std::string& of_a, const std::string& of_b) {
+    return "services: {a: {image: i, ports: ['10.0.0.1:53:53']" + of_a +
+           "}, b: {image: i, ports: ['10.0.0.2:53:53']" + of_b + "}}";
+  };
+  const auto on = [](const std::string& node) {
+    return ", deploy: {placement: {constraints: [node.hostname==" + node + "]}}";
+  };
+  const auto clash = testing::Contains(HasSubstr("port 53 is also published by service a"));
+  EXPECT_THAT(PlanFor(file("", "")).obstacles, clash);
+  EXPECT_THAT(PlanFor(file("", ", deploy: {replicas: 0}")).obstacles, IsEmpty());
+  AddOciNode().mutable_description()->set_hostname("n2");
+  EXPECT_THAT(PlanFor(file("", "")).obstacles, IsEmpty());
+  EXPECT_THAT(PlanFor(file("", "")).warnings, clash);
+  EXPECT_THAT(PlanFor(file(on("n1"), on("n2"))).obstacles, IsEmpty());
+  EXPECT_THAT(PlanFor(file(on("n1"), on("n2"))).warnings, Not(clash));
+  EXPECT_THAT(PlanFor(file(on("n2"), on("n2"))).obstacles, clash);
+  Store(file(on("n2"), on("n2")));
+  EXPECT_THAT(PlanFor(file(on("n2"), on("n2"))).obstacles, IsEmpty());
+}
+
 TEST_F(PlanTest, WarnsThatACompletedServiceDoesNotRunAgain) {
   Store(Web(""));
   state_.completed = {"s_web"};
