@@ -43,7 +43,8 @@ target_include_directories(swarm_api SYSTEM PUBLIC
 target_link_libraries(swarm_api PUBLIC protobuf::libprotobuf)
 target_compile_definitions(swarm_api PUBLIC
   "SWARM_API_EXPORT=__attribute__((visibility(\"default\")))")
-target_compile_options(swarm_api PRIVATE -w -g0)
+target_compile_options(swarm_api PRIVATE -w -g0 INTERFACE ${SWARM_LIBRARY_OPTIONS})
+target_link_options(swarm_api INTERFACE ${SWARM_LIBRARY_OPTIONS})
 # It is not instrumented, like the protobuf library that it works with: that would take longer than
 # all of our own code.
 get_target_property(options swarm_api COMPILE_OPTIONS)

@@ -1,7 +1,7 @@
 # The programs of this tree's suites, and the targets that the stages of ./test build.
 
-# The stage `memory`. g++ 12 compiles some coroutines wrongly (see lib/common/coroutines), which clang's
-# sanitizers cannot show. The other suites are those of the libraries that these two plugins need anyway.
+# The stage `memory`. Compilers have differed in the lifetimes of a coroutine's temporaries, and clang's
+# sanitizers cannot show what g++ does. The other suites are those of the libraries that these two plugins need anyway.
 set(SWARM_MEMORY_SUITES
   dockerapi_test dockerapi_attach_test dockerapi_engines_test dockerapi_membership_test dockerapi_tasks_test
   executor_docker_test executor_docker_conformance_test executor_docker_parts_test

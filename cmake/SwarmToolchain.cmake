@@ -1,5 +1,8 @@
 # Compiler, linker and output settings for the whole tree.
-set(CMAKE_CXX_STANDARD 20)
+include(SwarmCompiler)
+set(CMAKE_CXX_STANDARD 23)
+# No source is a module, and the search for imports would preprocess each one a second time.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
@@ -73,7 +76,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(${SWARM_MEMORY_OPTION})
 endif()
 
-# Boost 1.74's Asio uses std::exchange without including <utility> in C++20 mode. Where a precompiled
+# Boost 1.74's Asio uses std::exchange without including <utility>. Where a precompiled
 # header is in use it has to come first, and includes <utility> itself.
 add_compile_options(
   "$<$<NOT:$<BOOL:$<TARGET_PROPERTY:SWARM_PRECOMPILED>>>:SHELL:-include utility>")
@@ -107,19 +110,12 @@ endif()
 target_compile_options(swarm_warnings INTERFACE ${warnings}
   $<$<BOOL:${SWARM_WERROR}>:-Werror>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
-# clang 19 blames its user for a deprecated call inside std::stable_sort of libstdc++ 12.
-include(CheckCXXSourceCompiles)
-check_cxx_source_compiles("#include <algorithm>\nint main() { int a[2]{}; std::stable_sort(a, a + 2); }"
-  SWARM_QUIET_STABLE_SORT FAIL_REGEX "is deprecated")
-if(NOT SWARM_QUIET_STABLE_SORT)
-  target_compile_options(swarm_warnings INTERFACE -Wno-deprecated-declarations)
-endif()
 if(SWARM_SANITIZE MATCHES "thread")
   # ThreadSanitizer does not know fences; Asio's locks order its handlers without them.
   add_compile_definitions(BOOST_ASIO_DISABLE_FENCED_BLOCK)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # g++ 12 warns about the insides of its own std::string when optimising or instrumenting.
+  # g++ warns about the insides of its own std::string when optimising or instrumenting.
   target_compile_options(swarm_warnings INTERFACE -Wno-maybe-uninitialized -Wno-restrict)
   if(CMAKE_UNITY_BUILD)
     # It takes a source that another one includes for a header, where no type may be local.

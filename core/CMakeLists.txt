@@ -18,7 +18,7 @@ target_link_libraries(swarm_core
   PUBLIC swarm::api PkgConfig::absl
   PRIVATE swarm_basics swarm_warnings gRPC::grpc++ PkgConfig::absl_sync PkgConfig::nghttp2 spdlog::spdlog yaml-cpp::yaml-cpp
           OpenSSL::SSL OpenSSL::Crypto Boost::boost Boost::filesystem Threads::Threads ${CMAKE_DL_LIBS})
-target_compile_features(swarm_core PUBLIC cxx_std_20)
+target_compile_features(swarm_core PUBLIC cxx_std_23)
 set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core_library)
 # A program's RUNPATH does not apply to the libraries of its libraries.
 set_target_properties(swarm_core PROPERTIES INSTALL_RPATH "$ORIGIN" BUILD_WITH_INSTALL_RPATH ON)

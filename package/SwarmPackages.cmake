@@ -55,13 +55,13 @@ set(CPACK_DEBIAN_CLIENT_PACKAGE_CONTROL_EXTRA ${debian}/triggers ${CMAKE_CURRENT
 set(CPACK_DEBIAN_HEADERS_PACKAGE_NAME swarmd-dev)
 set(CPACK_DEBIAN_HEADERS_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_HEADERS_PACKAGE_DEPENDS
-  "swarmd ${same}, cmake, g++, pkg-config, libabsl-dev, libboost-dev, libprotobuf-dev, protobuf-compiler")
+  "swarmd ${same}, libc6-dev, pkg-config, libabsl-dev, libboost-dev, libprotobuf-dev, protobuf-compiler")
 set(CPACK_DEBIAN_HEADERS_PACKAGE_RECOMMENDS "libgtest-dev, libgmock-dev, ninja-build")
 set(CPACK_DEBIAN_HEADERS_DESCRIPTION "This is the SDK for plugins: headers, a CMake package, plugin templates,
 and tests that every plugin has to pass.
 .
-Build plugins on the release of Debian on which these packages were built.
-They then load wherever the packages run.")
+Build plugins on the release of Debian on which these packages were built,
+with GCC 16 and CMake 4.4. They then load wherever the packages run.")
 
 install(FILES debian/copyright DESTINATION share/doc/swarmd COMPONENT swarmd)
 install(FILES debian/copyright DESTINATION share/doc/swarmctl COMPONENT swarmctl)

@@ -48,13 +48,13 @@ jobs:
           restore-keys: |
             test-${{ github.event_name }}-
             test-
-      - if: github.event_name != 'schedule'
-        run: .ci/run
-      - if: github.event_name == 'schedule'
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - run: tools/install-toolchain ${{ github.event_name == 'schedule' && '--cross' || '' }}
+      - if: github.event_name != 'schedule'
+        run: .ci/run
       - if: github.event_name == 'schedule'
         run: ./test --full
       - if: failure()
@@ -82,6 +82,11 @@ jobs:
           path: ${{ env.CCACHE_DIR }}
           key: packages-${{ github.sha }}
           restore-keys: packages-
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/install-toolchain --cross
       - run: tools/packages
       - uses: actions/upload-artifact@v4
         with:

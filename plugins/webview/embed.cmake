@@ -1,6 +1,6 @@
 # Writes OUTPUT, a source that defines Assets(), from the folder PAGE, xterm.js of XTERM_VERSION in the
 # folder MODULES, and the file ANSI_UP. For a missing library, the version is 0 or the file's name is empty.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 set(types_html text/html)
 set(types_css text/css)
 set(types_js text/javascript)

@@ -81,7 +81,7 @@ class OutsideTest : public testing::Test {
     const std::string source = folder_ + "/other";
     fs::create_directory(source);
     std::ofstream(source + "/CMakeLists.txt")
-        << "cmake_minimum_required(VERSION 3.22)\nproject(other CXX)\n"
+        << "cmake_minimum_required(VERSION 4.4)\nproject(other CXX)\n"
         << lines;
     return Shell("cmake -G Ninja -S '" + source + "' -B '" + source +
                  "/build' -DCMAKE_PREFIX_PATH='" + folder_ + "/prefix'");
@@ -153,7 +153,7 @@ TEST_F(OutsideTest, ARenamedCopyOfNotifyIsAWholeFeature) {
     mv proto/swarmd proto/example
     sed -Ei 's/notify\b/alarm/g; s/swarmd(.v1|::v1)/example\1/g; s/swarm-receiver/alarm/g' \
       CMakeLists.txt plugin.cpp src/* proto/*/*/*
-    sed -i '1i cmake_minimum_required(VERSION 3.22)\nproject(alarm CXX)\nfind_package(swarmd)
+    sed -i '1i cmake_minimum_required(VERSION 4.4)\nproject(alarm CXX)\nfind_package(swarmd)
       1i set(SWARM_TESTS OFF)\nset(CMAKE_UNITY_BUILD ON)' CMakeLists.txt)sh");
   ASSERT_EQ(copied.code, 0) << copied.output;
   test::TestCluster cluster({.executor = "{use: sim}",
@@ -209,7 +209,7 @@ TEST_F(OutsideTest, TheSuitesOfDispatcherAndControlBuildOutsideTheTree) {
   const std::string source = folder_ + "/suites";
   fs::create_directory(source);
   std::ofstream(source + "/CMakeLists.txt")
-      << "cmake_minimum_required(VERSION 3.22)\nproject(suites CXX)\nfind_package(swarmd "
+      << "cmake_minimum_required(VERSION 4.4)\nproject(suites CXX)\nfind_package(swarmd "
          "REQUIRED)\n"
          "swarm_use_sdk(fakes conformance/dispatcher conformance/control)\n";
   const Finished built = Shell(

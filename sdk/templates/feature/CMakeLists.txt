@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(feature-template LANGUAGES CXX)
 find_package(swarmd 0.5 REQUIRED)
 swarm_add_plugin(feature-template PROTOCOL example/expiry.proto LINK swarm::kit)

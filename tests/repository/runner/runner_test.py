@@ -25,7 +25,7 @@ class RunnerTest(unittest.TestCase):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.write("CMakePresets.json", json.dumps(PRESETS))
         self.write("CMakeLists.txt",
-                   "cmake_minimum_required(VERSION 3.22)\nproject(p NONE)\nenable_testing()\n"
+                   "cmake_minimum_required(VERSION 4.4)\nproject(p NONE)\nenable_testing()\n"
                    "foreach(target node_programs program_suites unit_suites memory_suites)\n"
                    "add_custom_target(${target} ALL)\nendforeach()\n")
         self.program("tools/setup", 'echo "$@" >> installed')

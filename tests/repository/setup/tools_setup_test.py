@@ -10,7 +10,8 @@ SETUP = Path(__file__).resolve().parents[3] / "tools/setup"
 FAKES = {
     "id": 'echo "${USER_ID:-0}"',
     "fetch/unpacked": "",
-    "dpkg-query": "echo 'config-files cmake'; sed 's/^/installed /' installed",
+    "install-toolchain": "",
+    "dpkg-query": "echo 'config-files ccache'; sed 's/^/installed /' installed",
     "apt-cache": r"""
         if [ "$1" = pkgnames ]; then [[ " $NOT_OFFERED " == *" $2 "* ]] || echo "$2"; exit; fi
         echo policy >> calls
@@ -63,7 +64,7 @@ class SetupTest(unittest.TestCase):
 
     def test_installs_with_one_line_and_then_asks_apt_nothing(self):
         self.assertRegex(self.run_setup(), r"\AInstalling \d+ packages \.\.\.\n\Z")
-        self.assertLessEqual({"cmake", "clang-19", "node-xterm"}, self.read("installed"))
+        self.assertLessEqual({"ccache", "clang-22", "node-xterm"}, self.read("installed"))
         self.assertNotIn("docker.io", self.read("installed"))
         self.assertEqual(self.run_setup(), "")
         self.assertEqual(self.read("calls"), set())
@@ -71,7 +72,7 @@ class SetupTest(unittest.TestCase):
     def test_the_short_run_gets_no_servers_and_no_linters(self):
         self.program("fetch/unpacked", "false")
         self.run_setup("--short-tests")
-        self.assertLessEqual({"cmake", "busybox-static", "iproute2"}, self.read("installed"))
+        self.assertLessEqual({"ccache", "busybox-static", "iproute2"}, self.read("installed"))
         self.assertFalse({"docker.io", "etcd-server", "chromium", "mypy"} & self.read("installed"))
 
     def test_takes_dockers_client_where_it_is_a_package(self):
@@ -108,7 +109,7 @@ class SetupTest(unittest.TestCase):
         self.assertIn("E: the disk is full", self.run_setup(code=1, ERROR="E: the disk is full"))
 
     def test_gives_another_user_the_command(self):
-        self.assertRegex(self.run_setup(code=1, USER_ID="1000"), r"apt-get install [^|]* cmake [^|]*\Z")
+        self.assertRegex(self.run_setup(code=1, USER_ID="1000"), r"apt-get install [^|]* ccache [^|]*\Z")
         self.assertEqual(self.read("calls"), {"policy"})
 
     def test_lets_another_user_go_on_without_an_optional_package(self):
@@ -120,18 +121,30 @@ class SetupTest(unittest.TestCase):
         self.assertIn("apt-get install", self.run_setup("--tour", code=1, USER_ID="1000"))
         self.program("sudo", '[ "$1" = -n ] || USER_ID=0 exec "$@"')
         self.run_setup("--tour", USER_ID="1000")
-        self.assertLessEqual({"cmake", "haproxy", "restic"}, self.read("installed"))
+        self.assertLessEqual({"ccache", "haproxy", "restic"}, self.read("installed"))
 
     def test_takes_the_default_clang_of_a_newer_system(self):
-        self.run_setup(NOT_OFFERED="clang-19")
+        self.run_setup(NOT_OFFERED="clang-22")
         self.assertIn("clang", self.read("installed"))
 
     def test_lists_the_needs_and_a_way_on_without_apt(self):
         (self.bin / "apt-get").unlink()
         said = self.run_setup(code=1)
-        for word in ("cmake", "libgrpc++-dev", "node-xterm", "SWARM_SETUP=skip"):
+        for word in ("ccache", "libgrpc++-dev", "node-xterm", "SWARM_SETUP=skip"):
             self.assertIn(word, said)
         self.assertEqual(self.run_setup("--tests", SWARM_SETUP="skip"), "")
+
+    def test_installs_nothing_with_a_compiler_that_is_too_old(self):
+        shutil.copy(SETUP.with_name("install-toolchain"), self.bin)
+        for name in ("readlink", "sort", "uname"):
+            (self.bin / name).symlink_to(shutil.which(name))
+        self.program("g++", "echo 12")
+        self.program("cmake", "echo cmake version 3.25.1")
+        self.assertRegex(self.run_setup(code=1), r"(?s)needs GCC 16.*needs CMake 4.4.*/install-toolchain\n")
+        self.assertEqual(self.read("installed"), set())
+        self.program("g++", "echo 17.1.0")
+        self.program("cmake", "echo cmake version 4.10.0")
+        self.run_setup()
 
     def test_refuses_an_unknown_option(self):
         self.assertIn("usage:", self.run_setup("--test", code=2))

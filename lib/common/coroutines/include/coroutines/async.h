@@ -12,11 +12,6 @@
 // AsyncSlot owns each coroutine that no other coroutine awaits. To cancel a coroutine, its owner
 // destroys it with its local variables, so a coroutine never checks for cancellation.
 //
-// g++ 12 destroys some temporaries of a statement with co_await twice. Such a statement must
-// therefore have one co_await, and no lambda, no braced initializer, no temporary of an aggregate
-// type, and none of the operators ?:, && and ||. Put those in named variables first. Do not use
-// co_await in the condition of an `if` or a loop either.
-//
 // A coroutine may take references if it is awaited in the statement that calls it. Otherwise its
 // arguments must outlive it. A lambda with captures must not be a coroutine. Other callbacks run
 // at each co_await, so iterators and pointers into shared state are invalid afterwards.
