@@ -64,7 +64,7 @@ void CheckEachCaseHasARule() {
 void SelectCases(const swarmd::executor::v1::Description& claims) {
   namespace external = swarm::executor_external;
   std::string filter = GTEST_FLAG_GET(filter);
-  filter += filter.find('-') == std::string::npos ? "-" : ":";
+  filter += !filter.contains('-') ? "-" : ":";
   // Skip this case: the plugin executor-external enforces the timeouts, not the program.
   filter += "*AnOperationThatTakesTooLongFails*";
   std::vector<std::string> unnamed;

@@ -59,7 +59,7 @@ std::string Quote(const std::string& words, bool in_comment) {
     return base::Trim(line).starts_with("// ");
   };
   auto last = std::ranges::find_if(lines, [&](const std::string& line) {
-    return is_comment(line) == in_comment && line.find(words) != std::string::npos;
+    return is_comment(line) == in_comment && line.contains(words);
   });
   if (last == lines.end()) return "";
   auto first = last;

@@ -199,7 +199,7 @@ TEST_F(GuardsTest, NoViewPrintsAControlCharacterOrFakesALine) {
   WalkViews([&](const CommandLine& line, bool json) {
     const Outcome outcome = Run(line);
     const std::string all = outcome.out + outcome.err;
-    shown += all.find("FAKE") != std::string::npos ? 1 : 0;
+    shown += all.contains("FAKE") ? 1 : 0;
     EXPECT_EQ(Escaped(all, "\n"), all) << Join(line, " ");
     EXPECT_THAT(all, Not(HasSubstr("\nFAKE"))) << Join(line, " ");
     if (json && outcome.exit_code == 0) {
@@ -251,7 +251,7 @@ TEST_F(GuardsTest, NoViewPrintsALoginAndUpdatesKeepIt) {
   WalkViews([&](const CommandLine& line, bool) {
     const std::string out = Run(line).out;
     EXPECT_THAT(out, Not(HasSubstr("LOGIN"))) << Join(line, " ");
-    hidden += out.find("\"registry_auth\": \"(hidden)\"") != std::string::npos ? 1 : 0;
+    hidden += out.contains("\"registry_auth\": \"(hidden)\"") ? 1 : 0;
   });
   EXPECT_GE(hidden, 8);
   EXPECT_EQ(Run({"service", "inspect", "x", "--format",

@@ -34,8 +34,8 @@ void CheckResponse(const Response& response, bool written_by_manager) {
   if (!written_by_manager) return;
   const std::string internal = R"({"message":")" + std::string(dockerapi::kInternalError);
   SWARM_CHECK(!response.body.starts_with(internal), "no handler throws");
-  const bool json = response.head.find("Content-Type: application/json") != std::string::npos &&
-                    response.head.find("Content-Length") != std::string::npos;
+  const bool json = response.head.contains("Content-Type: application/json") &&
+                    response.head.contains("Content-Length");
   // The manager's wrapping of a value may make the body too deeply nested for ParseJson.
   SWARM_CHECK(!json || response.body.empty() || nlohmann::json::accept(response.body),
               "clients can read an answer");

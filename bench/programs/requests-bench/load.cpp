@@ -55,7 +55,7 @@ bool TakeReply(std::string& input, Reply& reply) {
     std::from_chars(head.data() + field + 16, head.data() + head.size(), length);
   if (input.size() < end + 4 + length) return false;
   reply.body = input.substr(end + 4, length);
-  reply.last = head.find("\r\nconnection: close") != std::string::npos;
+  reply.last = head.contains("\r\nconnection: close");
   input.erase(0, end + 4 + length);
   return true;
 }

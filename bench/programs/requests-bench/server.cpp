@@ -107,8 +107,7 @@ class Server {
     if (size <= 0) return CloseConnection(socket);
     client.input.append(buffer.data(), static_cast<std::size_t>(size));
     for (std::size_t end = 0; (end = client.input.find("\r\n\r\n")) != std::string::npos;) {
-      const bool last =
-          stopping_ || client.input.substr(0, end).find("Connection: close") != std::string::npos;
+      const bool last = stopping_ || client.input.substr(0, end).contains("Connection: close");
       client.input.erase(0, end + 4);
       const std::string body = name_ + " " + client.address;
       const std::string answer =

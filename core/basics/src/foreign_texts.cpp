@@ -13,7 +13,7 @@ enum Place : std::uint8_t { kWhole, kStart, kEnd, kAnywhere };
 
 bool Has(std::string_view text, Place place, std::string_view part) {
   if (place == kWhole) return text == part;
-  if (place == kAnywhere) return text.find(part) != std::string_view::npos;
+  if (place == kAnywhere) return text.contains(part);
   return place == kStart ? text.starts_with(part) : text.ends_with(part);
 }
 

@@ -240,8 +240,7 @@ std::string PlainScalarFault(std::string_view scalar) {
       return "this value begins with a curly quote; use straight quotes (\" or ')";
   }
   for (const NamedCharacter& character : kInvisible) {
-    const bool after_key =
-        scalar.find(":" + std::string(character.bytes)) != std::string_view::npos;
+    const bool after_key = scalar.contains(":" + std::string(character.bytes));
     if (after_key || scalar.starts_with(character.bytes) || scalar.ends_with(character.bytes))
       return std::string(character.name) + " is next to this value; write an ordinary space";
   }

@@ -221,7 +221,7 @@ class GuardedFilter final : public CallFilter {
   const std::vector<std::string>& wanted() const { return wanted_; }
   bool Decides() const noexcept override { return decides_; }
   bool Wants(std::string_view method) const noexcept override {
-    return std::ranges::find(wanted_, method) != wanted_.end();
+    return std::ranges::contains(wanted_, method);
   }
 
   void Unary(CallContextPtr context, Payload request, UnaryReply reply,

@@ -394,7 +394,7 @@ bool IsGuardedRole(std::string_view role) {
       kComponentRole,      kControlRole,           Admission::kRole,
       KnownLabels::kRole,  PlacementFilter::kRole, PlacementRanking::kRole,
       ProblemCheck::kRole, WorkerDuty::kRole};
-  return std::ranges::find(kRoles, role) != kRoles.end();
+  return std::ranges::contains(kRoles, role);
 }
 
 std::unique_ptr<RoleGuard> MakeRoleGuard(std::string_view role, const char* plugin,

@@ -34,13 +34,13 @@ std::span<const UnitDescriptor> UnitsOf(const host::ConfiguredPlugin& plugin) {
 bool IsPrivateRole(std::string_view role, const host::ConfiguredPlugin& owner,
                    const std::vector<host::ConfiguredPlugin>& all, FileSystem& files) {
   // The product's own roles have no prefix, or the prefix "swarmd.".
-  if (role.find('.') == std::string_view::npos || role.starts_with("swarmd.")) return false;
+  if (!role.contains('.') || role.starts_with("swarmd.")) return false;
   // Another plugin may look the role up without requiring it. Its binary then contains the role's
   // name, so search the binaries of the user's other plugins.
   return std::ranges::none_of(all, [&](const host::ConfiguredPlugin& other) {
     if (&other == &owner || other.users_file.empty()) return false;
     const Result<std::string> bytes = ReadFile(files, other.users_file);
-    return !bytes.ok() || bytes->find(role) != std::string::npos;
+    return !bytes.ok() || bytes->contains(role);
   });
 }
 

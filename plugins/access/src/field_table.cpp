@@ -160,9 +160,9 @@ std::optional<privileges::Asked> AskedByShare(const pb::Driver& driver) {
 // stable, because protobuf's text form sorts maps.
 std::string FilesOf(const pb::Driver& driver, const pb::Mount& mount, const RefusedValues& out) {
   std::string files = driver.ShortDebugString() + '\n' + mount.volume_options().subpath();
-  if (files.find("{{") == std::string::npos) return files;
+  if (!files.contains("{{")) return files;
   pb::Annotations read_by_templates = out.service().annotations();
-  if (files.find(".Labels") == std::string::npos) read_by_templates.clear_labels();
+  if (!files.contains(".Labels")) read_by_templates.clear_labels();
   return files + '\n' + read_by_templates.ShortDebugString();
 }
 

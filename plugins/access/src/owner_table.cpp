@@ -96,7 +96,7 @@ class SharedNames {
 void AddVolumeUser(const std::string& volume, const std::string& stack, SharedNames& shared,
                    OwnerTable* table) {
   // No deployer can claim a name without `_` or with an overlong fixed part.
-  if (volume.find('_') == std::string::npos || FixedPart(volume).size() > kLongestName) return;
+  if (!volume.contains('_') || FixedPart(volume).size() > kLongestName) return;
   if (table->owners.contains(volume)) return;
   table->owners[volume].stack =
       BeginsWithStack(volume, stack, "_") ? stack : shared.OwnerOf(volume, "_", {stack});
@@ -174,7 +174,7 @@ OwnerTable ImageOwners(const Reader& store) {
   SharedNames shared(store);
   for (const auto& [name, stacks] : users) {
     std::string& owner = table.owners[name].stack;
-    if (name.find('/') != std::string::npos || IsWellKnownImage(name)) continue;
+    if (name.contains('/') || IsWellKnownImage(name)) continue;
     const bool fits = stacks.size() == 1 && BeginsWithStack(name, *stacks.begin(), "_-");
     owner = fits ? *stacks.begin() : shared.OwnerOf(name, "_-", stacks);
   }
@@ -207,7 +207,7 @@ std::string VolumeNameOf(std::string_view source, std::string_view service) {
         return fixed.substr(0, fixed.find_last_not_of(" \t\r\n") + 1) + "*";
       }
     }
-    if (varies && text.find('_') != std::string::npos) return fixed + "*";
+    if (varies && text.contains('_')) return fixed + "*";
     if (!varies) fixed += text;
     if (open == std::string_view::npos) return varies ? fixed + "#" : fixed;
     varies = varies || action != ".Service.Name";
@@ -236,12 +236,12 @@ std::string RepositoryOf(const std::string& image) {
 
 bool IsWellKnownImage(std::string_view repository) {
   const std::string first(repository.substr(0, repository.find('/')));
-  return kWellKnownImages.find(" " + first + " ") != std::string_view::npos;
+  return kWellKnownImages.contains(" " + first + " ");
 }
 
 bool BeginsWithStack(std::string_view name, std::string_view stack, std::string_view separators) {
   return !stack.empty() && name.size() > stack.size() && name.starts_with(stack) &&
-         separators.find(name[stack.size()]) != std::string_view::npos;
+         separators.contains(name[stack.size()]);
 }
 
 }  // namespace swarm::access

@@ -138,7 +138,7 @@ std::string Ownership::StackOfVolume(const std::string& volume, const std::strin
   const auto own = owners.find(volume);
   if (own != owners.end() && !from_.caller.Sees(own->second.stack)) return "";
   if (own != owners.end() && !IsPattern(volume)) return own->second.stack;
-  if (volume.find('/') != std::string::npos) return "";
+  if (volume.contains('/')) return "";
   std::string owner = own != owners.end() ? own->second.stack : "";
   for (const auto& [pattern, entry] : volume_patterns_) {
     if (!MayBeSameVolume(volume, pattern)) continue;
@@ -213,7 +213,7 @@ bool Ownership::OthersCanLoad(const std::string& image, std::string_view stack) 
   // The name has no owner yet. If it begins with another team's stack, running it now would keep
   // that team from loading it later. Names that are probably pulled from Docker Hub are exempt:
   // names with a slash, and official images.
-  if (name.find('/') != std::string::npos || IsWellKnownImage(name)) return false;
+  if (name.contains('/') || IsWellKnownImage(name)) return false;
   for (std::size_t at = name.find_first_of("_-", 1); at != std::string::npos;
        at = name.find_first_of("_-", at + 1)) {
     const std::string rival = name.substr(0, at);

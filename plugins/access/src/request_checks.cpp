@@ -387,7 +387,7 @@ Status Check(Lookups& lookups, const swarmd::v1::RemoveImageRequest& request, Pa
   // Add the default tag, because a bare name such as "db" also matches every image whose ID has
   // that prefix.
   swarmd::v1::RemoveImageRequest tagged = request;
-  if (request.image().find(':') == std::string::npos) tagged.set_image(request.image() + ":latest");
+  if (!request.image().contains(':')) tagged.set_image(request.image() + ":latest");
   *payload = Payload::Of(std::move(tagged));
   return CheckImageName(lookups, request.image());
 }

@@ -79,7 +79,7 @@ class ForeignUses {
   void AddVolume(const std::string& source) {
     const std::string volume = VolumeNameOf(source, service_);
     if (lookups_.names.OwnsVolume(volume) && !IsOfSlot(volume)) return;
-    Add({Kind::kVolume, source, source.find("{{") != std::string::npos});
+    Add({Kind::kVolume, source, source.contains("{{")});
   }
 
   // A cluster volume is a stored object, so its stack label takes precedence over its name.
@@ -148,7 +148,7 @@ bool IsTemplate(Lookups& lookups, const std::string& id) {
 }
 
 bool MayReadLabels(Lookups& lookups, const pb::ContainerSpec& container) {
-  return container.SerializeAsString().find(".Labels") != std::string::npos ||
+  return container.SerializeAsString().contains(".Labels") ||
          std::ranges::any_of(
              container.secrets(),
              [&](const auto& use) { return IsTemplate<pb::Secret>(lookups, use.secret_id()); }) ||

@@ -573,8 +573,7 @@ class TwoTeamsTest : public OwnersTest, public testing::WithParamInterface<Teams
       } else if (word == "stack") {
         fields->SetString(message, field, Stack());
       } else if (word == "name" || word == "image") {
-        fields->SetString(message, field,
-                          method.find("Image") != std::string::npos ? Image() : Name(Stack()));
+        fields->SetString(message, field, method.contains("Image") ? Image() : Name(Stack()));
       } else if (word.ends_with("_version") && object) {
         fields->MutableMessage(message, field)->CopyFrom(part(part(*object, "meta"), "version"));
       } else if (word == "spec") {

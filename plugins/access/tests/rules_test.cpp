@@ -33,7 +33,7 @@ bool IsForViewers(const rpc::Method& method) {
   const std::string& name = method.short_name;
   for (const char* hidden : {"Resource", "Extension", "UnlockKey", "Grants", "Plugins", "Receivers",
                              "Admission", "DataPlan", "BackupKey"}) {
-    if (name.find(hidden) != std::string::npos) return false;
+    if (name.contains(hidden)) return false;
   }
   return !IsForNodes(method) && (name.starts_with("Get") || name.starts_with("List") ||
                                  name == "Watch" || name == "SubscribeLogs" || name == "Check");
@@ -302,7 +302,7 @@ TEST_F(RulesTest, AGrantLimitedToStacksSeesAndChangesOnlyThoseStacks) {
       }
       EXPECT_THAT(own.answer + other.answer, Not(HasSubstr("blog")));
       const Outcome whole = Try(*As("admin"), method, "shop");
-      if (whole.answer.find("shop") == std::string::npos) continue;
+      if (!whole.answer.contains("shop")) continue;
       EXPECT_THAT(own.answer, HasSubstr("shop"));
       ++filtered;
     }

@@ -27,7 +27,7 @@ Status CheckTlsCa(const AdmissionServer& server) {
   if (pem.empty()) return Status::Ok();
   if (!server.url().starts_with("https://")) return invalid("a TLS CA needs an https:// URL");
   if (pem.size() > kMaxCaFileBytes) return invalid("the TLS CA file is larger than 64 KiB");
-  if (pem.find("PRIVATE KEY") != std::string::npos) {
+  if (pem.contains("PRIVATE KEY")) {
     return invalid("the TLS CA file contains a private key; give only certificates");
   }
   const auto certificates = pki::ParseCertificates(pem);

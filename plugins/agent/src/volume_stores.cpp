@@ -15,8 +15,7 @@ constexpr std::size_t kLargestVolumeBytes = std::size_t{64} * 1024;
 bool NamesSecret(const std::string& key) {
   constexpr const char* kWords[] = {"pass", "secret", "token", "key"};
   const std::string lower = base::ToLower(key);
-  return std::ranges::any_of(
-      kWords, [&](const char* word) { return lower.find(word) != std::string::npos; });
+  return std::ranges::any_of(kWords, [&](const char* word) { return lower.contains(word); });
 }
 
 // Removes the password from options such as "user=a,password=b" and "//a:b@server/share".

@@ -10,9 +10,7 @@ namespace swarm::agent {
 namespace {
 
 // Returns whether the ID is safe to use as a folder name.
-bool IsId(const std::string& id) {
-  return !id.empty() && id.find('/') == std::string::npos && id.front() != '.';
-}
+bool IsId(const std::string& id) { return !id.empty() && !id.contains('/') && id.front() != '.'; }
 
 }  // namespace
 

@@ -353,7 +353,7 @@ bool AsDeclared(const ParsedCall& parsed, api::AuditRecord* record) {
       !field->is_repeated() && !fields::IsSecret(*field)) {
     const std::string name = TextField(rest.get(), "name");
     // A user may have passed a secret URL instead of the name.
-    if (name.find('/') == std::string::npos) record->set_name(name);
+    if (!name.contains('/')) record->set_name(name);
     rest->GetReflection()->ClearField(rest.get(), field);
   }
   if (const auto stacks = fields::StacksOf(*rest); !stacks.empty())

@@ -46,7 +46,7 @@ class ServerTest : public testing::Test {
 
 TEST_F(ServerTest, AsksEachQuery) {
   server_.On(kQuery, [](FakeConnection& connection, const FakeRequest& request) {
-    const bool good = request.target.find("query=sum%28a%7Bb%3D%22c%22%7D%29") != std::string::npos;
+    const bool good = request.target.contains("query=sum%28a%7Bb%3D%22c%22%7D%29");
     connection.Answer(good ? 200 : 400,
                       good ? kFive : R"({"status":"error","errorType":"bad_data","error":"no"})");
   });

@@ -126,7 +126,7 @@ void ListAttributes(fuse_req_t request, fuse_ino_t number, std::size_t room) {
   std::string names;
   for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
     // `restic dump` fails for an attribute name with "=". The stored list still has the attribute.
-    if (fields[i].find('=') == std::string::npos) names += fields[i] + '\0';
+    if (!fields[i].contains('=')) names += fields[i] + '\0';
   }
   ReplyWithBytes(request, names, room);
 }

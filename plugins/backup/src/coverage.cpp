@@ -119,9 +119,7 @@ ItemsByName StoredItems(const Reader& store) {
            service->spec().annotations().labels().contains("swarm.run-of");
   });
   for (const ServicePtr& service : services) AddProjectPaths(store, service, &items);
-  const auto has_template = [](const pb::Mount& mount) {
-    return mount.source().find("{{") != std::string::npos;
-  };
+  const auto has_template = [](const pb::Mount& mount) { return mount.source().contains("{{"); };
   std::map<std::string, ServicePtr> by_name;
   for (const ServicePtr& service : services) {
     by_name[service->spec().annotations().name()] = service;
@@ -316,7 +314,7 @@ bool IsScratch(const std::string& name) {
   constexpr std::size_t kIdLength = 25;
   return name.starts_with(kScratchPrefix) &&
          name.substr(0, name.find('.')).size() == kScratchPrefix.size() + kIdLength &&
-         name.find('_') == std::string::npos;
+         !name.contains('_');
 }
 
 std::string Item::Describe() const {

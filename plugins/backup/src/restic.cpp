@@ -55,8 +55,7 @@ void ReplaceAll(std::string& text, const std::string& old, const std::string& by
 // name.
 bool CannotOpenRepository(const std::string& error_output) {
   return std::ranges::count_if(base::Split(error_output, '\n'), [](const std::string& line) {
-           return line.find("<config/") != std::string::npos &&
-                  line.find("retrying after") != std::string::npos;
+           return line.contains("<config/") && line.contains("retrying after");
          }) >= 3;
 }
 
@@ -273,7 +272,7 @@ Status CheckAccess(const RepositoryAccess& access) {
   }
   if (access.ByteSizeLong() > std::size_t{100} * 1024)
     return bad("a repository's address, key and credentials must not exceed 100 KiB");
-  if (access.key().empty() || access.key().find('\0') != std::string::npos)
+  if (access.key().empty() || access.key().contains('\0'))
     return bad("the key must be text\nhint: name its file with --key-file");
   if (address.starts_with("sftp:") &&
       (!PasswordIn(address).empty() ||
@@ -304,9 +303,7 @@ std::string WithoutPassword(const std::string& address) {
 }
 
 Status ResticError(const RepositoryAccess& access, std::string error_output) {
-  const auto has = [&error_output](const char* text) {
-    return error_output.find(text) != std::string::npos;
-  };
+  const auto has = [&error_output](const char* text) { return error_output.contains(text); };
   if (has("wrong password"))
     return {Code::kUnauthenticated,
             "the key does not open the repository"
@@ -341,10 +338,9 @@ Status ResticError(const RepositoryAccess& access, std::string error_output) {
       line = wrapped["message"].get<std::string>();
   }
   // Keep only the first line, which has the cause, and the line with the outcome.
-  std::erase_if(lines, [](const std::string& line) {
-    return line.starts_with('\t') || line.find(' ') == std::string::npos;
-  });
-  if (lines.size() > 1 && lines.back().find("retrying after") != std::string::npos)
+  std::erase_if(
+      lines, [](const std::string& line) { return line.starts_with('\t') || !line.contains(' '); });
+  if (lines.size() > 1 && lines.back().contains("retrying after"))
     lines = {lines.back().substr(lines.back().find(": ", lines.back().find("retrying after")) + 2)};
   if (lines.size() > 2) lines = {lines.front(), locked ? lines[1] : lines.back()};
   const std::string text = "restic: " + kit::PrintableLine(base::Join(lines, "; "), 600);

@@ -24,7 +24,7 @@ Result<std::string> PartOf(const api::BackupRequest& request, const Restoration&
   if (folder.starts_with('/') && path.starts_with(folder + "/")) path.erase(0, folder.size());
   std::vector<std::string> names = base::SplitNonEmpty(path, "/");
   std::erase(names, ".");
-  if (std::ranges::count(names, "..") > 0 || path.find('\0') != std::string::npos)
+  if (std::ranges::count(names, "..") > 0 || path.contains('\0'))
     return Status(Code::kInvalidArgument, "--path must be a path within the volume, without ..");
   return base::Join(names, "/");
 }

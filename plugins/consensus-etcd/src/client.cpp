@@ -18,7 +18,7 @@ constexpr std::size_t kLongestError = 500;
 constexpr std::size_t kLargestResponse = std::size_t{1} << 30;
 
 bool Mentions(const Status& status, std::string_view text) {
-  return status.message().find(text) != std::string::npos;
+  return status.message().contains(text);
 }
 
 // Restores the status code of an error, because etcd's gRPC proxy forwards only the text.

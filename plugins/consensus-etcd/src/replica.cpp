@@ -39,7 +39,7 @@ void Replica::Pause() {
 }
 
 void Replica::AddLogKey(const std::string& key) {
-  if (std::ranges::find(log_keys_, key) == log_keys_.end()) log_keys_.push_back(key);
+  if (!std::ranges::contains(log_keys_, key)) log_keys_.push_back(key);
 }
 
 void Replica::SetGroup(const records::Group& group) {

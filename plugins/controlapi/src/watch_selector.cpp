@@ -249,7 +249,7 @@ bool WatchSelector::Fits(const Event& event) const {
 std::vector<Table> WatchSelector::tables() const {
   std::vector<Table> out;
   for (const Entry& entry : entries_) {
-    if (std::ranges::find(out, entry.table) == out.end()) out.push_back(entry.table);
+    if (!std::ranges::contains(out, entry.table)) out.push_back(entry.table);
   }
   return out;
 }

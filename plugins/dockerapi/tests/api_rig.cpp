@@ -501,7 +501,7 @@ struct ApiRig::Parts {
 };
 
 std::string Response::Unchunked() const {
-  if (head.find("chunked") == std::string::npos) return body;
+  if (!head.contains("chunked")) return body;
   std::string out;
   for (std::size_t at = 0; at < body.size() && body.find('\n', at) != std::string::npos;) {
     const std::size_t size = std::strtoul(&body[at], nullptr, 16);

@@ -651,7 +651,7 @@ TEST_F(SwarmRoutesTest, OnlyAServiceWithVolumesGetsVolumeWarnings) {
 TEST_F(SwarmRoutesTest, EventsObeyTheirFilters) {
   const auto gets_event = [this](const std::string& filters) {
     const Response response = Expect(200, "GET /events?until=9000000000&filters=" + filters);
-    return response.body.find(R"("Type":"service","Action":"create")") != std::string::npos;
+    return response.body.contains(R"("Type":"service","Action":"create")");
   };
   rig_.SetEndOfEvents({Code::kCancelled, "the end"});
   EXPECT_TRUE(gets_event(R"({"type":["service"],"service":["web"]})"));

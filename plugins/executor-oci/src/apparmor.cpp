@@ -40,7 +40,7 @@ constexpr const char* kProfileRules = R"( flags=(attach_disconnected,mediate_del
 
 bool KernelHasProfile() {
   const std::string all = "\n" + supervisor::ReadWhole("/sys/kernel/security/apparmor/profiles");
-  return all.find(std::string("\n") + kProfileName + " (") != std::string::npos;
+  return all.contains(std::string("\n") + kProfileName + " (");
 }
 
 // Runs apparmor_parser. Returns an error message, or "".

@@ -83,7 +83,7 @@ void CheckPrograms(const Settings& settings, Report& report) {
     report.Warn("services with `init` cannot run: " + init.status().message());
   const auto want_gnu = [&report](const std::string& program, const char* loss,
                                   const char* package) {
-    if (machine_check::VersionOf(program).find(package) != std::string::npos) return;
+    if (machine_check::VersionOf(program).contains(package)) return;
     report.Warn(program + " is missing or is not the GNU version, so " + loss + "; install " +
                 package);
   };
@@ -101,7 +101,7 @@ void CheckRuntimesProfile(const std::string& runtime, Report& report) {
   const bool ubuntu = ::access("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", F_OK) == 0;
   if (!ubuntu || runtime != "/usr/bin/crun") return;
   const std::string loaded = "\n" + supervisor::ReadWhole("/sys/kernel/security/apparmor/profiles");
-  if (loaded.find("\ncrun (") == std::string::npos) return;
+  if (!loaded.contains("\ncrun (")) return;
   report.Warn(
       "Ubuntu's AppArmor profile for crun may deny sockets to services with no-new-privileges; run "
       "`ln -s /etc/apparmor.d/crun /etc/apparmor.d/disable/; apparmor_parser -R "

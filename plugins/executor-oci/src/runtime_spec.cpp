@@ -48,7 +48,7 @@ void AddRestrictions(const PlanMount& mount, Words* options) {
   const std::string& path = mount.device.empty() ? mount.source : mount.device;
   // Without the option `bind`, a volume's device is a file in /dev or a server's name, whose flags
   // are irrelevant.
-  const bool bound = mount.device.empty() || mount.options.find("bind") != std::string::npos;
+  const bool bound = mount.device.empty() || mount.options.contains("bind");
   if (bound) (void)statvfs(path.c_str(), &source);
   for (const auto& [name, flag] : {std::pair{"ro", ST_RDONLY},
                                    {"nosuid", ST_NOSUID},

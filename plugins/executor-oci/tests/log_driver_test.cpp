@@ -103,7 +103,7 @@ class LogDriverTest : protected OwnNamespaces, public OciFixture {
            << Received().substr(0, 2000) << Output(true) << test::ReadText("/run/server.log");
   }
   bool TaskLogsShow(const std::string& text) {
-    return test::Eventually([&] { return Output(true).find(text) != std::string::npos; });
+    return test::Eventually([&] { return Output(true).contains(text); });
   }
   // The task keeps running, so that a slow server has all the time that it needs.
   void Print(const std::string& script) {

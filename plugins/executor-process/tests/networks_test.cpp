@@ -145,7 +145,7 @@ TEST_F(NetworksTest, ATaskThatWaitsIsInItsControlGroups) {
   const std::string groups = "/proc/" + std::to_string(View().record.process) + "/cgroup";
   const auto planned = ControlGroups::Detect(ReadWhole("/proc/self/mountinfo"), "swarm-test");
   if (!planned.All("task").empty()) {
-    EXPECT_TRUE(Eventually([&] { return ReadWhole(groups).find("/task.") != std::string::npos; }));
+    EXPECT_TRUE(Eventually([&] { return ReadWhole(groups).contains("/task."); }));
   }
   networks_.Release();
   EXPECT_TRUE(Await(start).status.ok());

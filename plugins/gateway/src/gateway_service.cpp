@@ -21,7 +21,7 @@ constexpr int kMostTrustedServices = 20;
 
 bool HasOnly(std::string_view text, std::string_view signs) {
   return text.size() <= kLongestSetting && std::ranges::all_of(text, [signs](char c) {
-           return (c > 0 && std::isalnum(c) != 0) || signs.find(c) != std::string_view::npos;
+           return (c > 0 && std::isalnum(c) != 0) || signs.contains(c);
          });
 }
 

@@ -233,7 +233,7 @@ void Haproxy::Kill() {
 bool Haproxy::HasReplacedCode() const {
   std::ifstream mappings("/proc/" + std::to_string(pid_) + "/maps");
   for (std::string line; std::getline(mappings, line);) {
-    if (line.find(" r-xp ") != std::string::npos && line.ends_with(" (deleted)")) return true;
+    if (line.contains(" r-xp ") && line.ends_with(" (deleted)")) return true;
   }
   return false;
 }

@@ -36,7 +36,7 @@ constexpr std::array<std::string_view, 7> kPrivateEndings = {
     ".localhost", ".test", ".local", ".internal", ".example", ".invalid", ".home.arpa"};
 
 bool IsLetsEncrypt(const Authority& authority) {
-  return base::ToLower(authority.directory).find(".api.letsencrypt.org") != std::string::npos;
+  return base::ToLower(authority.directory).contains(".api.letsencrypt.org");
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ bool IsLetsEncrypt(const Authority& authority) {
 bool CanCertify(const Authority& authority, const std::string& host) {
   if (host.starts_with('*') && !authority.has_dns) return false;
   if (!IsLetsEncrypt(authority)) return !authority.directory.empty();
-  return host.find('.') != std::string::npos &&
+  return host.contains('.') &&
          std::ranges::none_of(kPrivateEndings, [&](auto ending) { return host.ends_with(ending); });
 }
 

@@ -201,8 +201,7 @@ Result<std::vector<std::string>> ReadLogins(const pb::Secret& secret) {
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   if (secret.spec().has_driver() || secret.spec().has_templating())
     return bad("has a driver or a template, but the gateway reads only stored values");
-  if (text.find('\0') != std::string_view::npos)
-    return bad("is not in UTF-8: save it in that encoding");
+  if (text.contains('\0')) return bad("is not in UTF-8: save it in that encoding");
   std::vector<std::string> logins;
   for (const std::string& line : base::SplitNonEmpty(text, "\r\n")) {
     const std::string login(base::Trim(line));

@@ -48,7 +48,7 @@ bool ReliesOnTraefik(const pb::ServiceSpec& spec) {
   const auto protects = [](const auto& label) {
     const std::string key = base::ToLower(label.first);
     return key.starts_with("traefik.http.middlewares.") &&
-           (key.find("auth.") != std::string::npos || key.ends_with("list.sourcerange"));
+           (key.contains("auth.") || key.ends_with("list.sourcerange"));
   };
   const auto own = ReadRuleLabels(spec, false);
   return own.ok() && !own->protects() &&

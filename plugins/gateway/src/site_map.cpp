@@ -99,7 +99,7 @@ bool IsWellFormed(const api::Site& site) {
   // An empty line would end the runtime API command, and the rest would run as another command.
   const std::string& pem = site.certificate_and_key();
   const bool fits = pem.size() <= kLongestPem && pem.starts_with("-----") && pem.ends_with('\n') &&
-                    pem.find("\n\n") == std::string::npos &&
+                    !pem.contains("\n\n") &&
                     std::ranges::all_of(pem, [](char c) { return c == '\n' || c >= ' '; });
   return fits && domains::IsHost(site.host()) &&
          std::ranges::all_of(site.routes(), IsWellFormedRoute);

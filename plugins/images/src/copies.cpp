@@ -55,7 +55,7 @@ void Copies::RemoveWithdrawn(const api::ImageOrder::Keep& wanted) {
     // Only a name with a lease was in the catalog. A name without a lease may be about to be
     // published.
     const std::string lease = CopyLease(info.name, info.digest);
-    if (names.contains(info.name) || std::ranges::find(leases, lease) == leases.end()) continue;
+    if (names.contains(info.name) || !std::ranges::contains(leases, lease)) continue;
     store_.Release(lease);
     store_.Remove(info.name, true, [](const Result<images::Removed>&) {});
   }

@@ -16,8 +16,7 @@ constexpr Duration kPrefetchTimeout = std::chrono::minutes(10);
 bool IsManager(const CallContext& call, const Reader& reader) {
   const auto& roles = call.caller()->roles;
   const auto node = reader.Get<pb::Node>(call.caller()->node_id);
-  return node && node->role() == pb::MANAGER &&
-         std::ranges::find(roles, "swarm-manager") != roles.end();
+  return node && node->role() == pb::MANAGER && std::ranges::contains(roles, "swarm-manager");
 }
 
 std::string NameOfNode(const std::string& node, const Reader& reader) {

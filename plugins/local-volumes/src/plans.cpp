@@ -476,8 +476,7 @@ Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& reque
   SWARM_RETURN_IF_ERROR(CheckName(name));
   SWARM_ASSIGN_OR_RETURN(const Copy source, SourceOfCopying(tx, request));
   SWARM_RETURN_IF_ERROR(Cannot("copy", source, WhyUnreadable(tx, source)));
-  if (request.replace() && !IsCurrent(source) &&
-      NameOf(source).find(kReplacedPart) != std::string::npos) {
+  if (request.replace() && !IsCurrent(source) && NameOf(source).contains(kReplacedPart)) {
     return Cannot("copy", source,
                   "it contains only one path of its volume, so the other files would be lost"
                   "\nhint: `swarmctl volume export " +

@@ -225,8 +225,7 @@ bool IsOnShare(const Ties& ties, const VolumeMount& mount) {
 
 std::map<std::string, volumes::WrittenData> CommonDataOf(const pb::Service& service) {
   auto written = volumes::WrittenDataOf(service.spec().task().container());
-  std::erase_if(written,
-                [](const auto& data) { return data.first.find("{{") != std::string::npos; });
+  std::erase_if(written, [](const auto& data) { return data.first.contains("{{"); });
   return written;
 }
 

@@ -23,9 +23,7 @@ namespace {
 constexpr std::size_t kMaxSourceBytes = 1024;
 constexpr char kRequired[] = "required";
 
-bool Has(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
-}
+bool Has(const std::string& text, std::string_view part) { return text.contains(part); }
 
 bool IsVolumeMount(const pb::Mount& mount) {
   if (mount.source().empty() || mount.source().size() > kMaxSourceBytes) return false;

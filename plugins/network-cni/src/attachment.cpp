@@ -129,7 +129,7 @@ std::string AddressOf(const Attachment& attachment) {
   if (all == attachment.result.end() || !all->is_array()) return out;
   for (const Json& one : *all) {
     const std::string address = TextOf(one, "address");
-    if (address.find(':') == std::string::npos) return address;
+    if (!address.contains(':')) return address;
     if (out.empty()) out = address;
   }
   return out;

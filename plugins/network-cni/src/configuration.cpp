@@ -19,7 +19,7 @@ bool IsValidCniName(std::string_view text) {
   };
   return !text.empty() && plain(static_cast<unsigned char>(text.front())) &&
          std::all_of(text.begin(), text.end(), [&](char c) {
-           return plain(static_cast<unsigned char>(c)) || kOthers.find(c) != std::string_view::npos;
+           return plain(static_cast<unsigned char>(c)) || kOthers.contains(c);
          });
 }
 

@@ -39,9 +39,8 @@ bool IsUnsupported(const links::NetworkNamespace& space, const std::string& scri
     nft_error = links::RunNft(script).output;
     return Status::Ok();
   });
-  return std::ranges::any_of(std::array{ENOENT, EOPNOTSUPP, EPROTONOSUPPORT}, [&](int error) {
-    return nft_error.find(std::strerror(error)) != std::string::npos;
-  });
+  return std::ranges::any_of(std::array{ENOENT, EOPNOTSUPP, EPROTONOSUPPORT},
+                             [&](int error) { return nft_error.contains(std::strerror(error)); });
 }
 
 std::vector<std::string> MissingNftOptions(const links::NetworkNamespace& space) {

@@ -36,7 +36,7 @@ constexpr std::size_t kRecordIdBytes = 32;
 std::string HostResolvConf(FileSystem& files, bool behind_stub) {
   const auto own = ReadFile(files, "/etc/resolv.conf");
   if (!own.ok()) return "";
-  if (!behind_stub || own->find("nameserver 127.0.0.53") == std::string::npos) return *own;
+  if (!behind_stub || !own->contains("nameserver 127.0.0.53")) return *own;
   const auto upstream = ReadFile(files, "/run/systemd/resolve/resolv.conf");
   return upstream.ok() ? *upstream : *own;
 }

@@ -35,7 +35,7 @@ void PortChecks::Set(const std::vector<ReachPeer>& peers, const std::set<std::ui
   ipv4_nodes_.clear();
   for (const ReachPeer& peer : peers) {
     // Forwarding is probed over IPv4 only, because the switch has IPv6 only while tasks need it.
-    if (peer.node.find(':') == std::string::npos) ipv4_nodes_.push_back(peer.node);
+    if (!peer.node.contains(':')) ipv4_nodes_.push_back(peer.node);
   }
   if (!ipv4_nodes_.empty()) wanted.emplace();
   for (const std::string& node : FollowingNodes(options_.own_address, peers)) {

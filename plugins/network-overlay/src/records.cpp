@@ -46,7 +46,7 @@ Result<RemotePeer> DecodePeer(std::string_view value) {
   if (!record.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
     return Status(Code::kInvalidArgument, "the record is damaged");
   }
-  const bool has_prefix = record.endpoint_ip().find('/') != std::string::npos;
+  const bool has_prefix = record.endpoint_ip().contains('/');
   if (!has_prefix || !ParseAddress(WithoutPrefix(record.endpoint_ip()))) {
     return InvalidField("the address", record.endpoint_ip());
   }

@@ -66,8 +66,8 @@ std::string SupportedLines(std::string_view rules) {
   const OptionalFeatures kernel = KernelFeatures();
   std::vector<std::string> lines = base::Split(rules, '\n');
   std::erase_if(lines, [kernel](const std::string& line) {
-    return (!kernel.timeouts && line.find("ct timeout") != std::string::npos) ||
-           (!kernel.sockets && line.find("socket transparent") != std::string::npos);
+    return (!kernel.timeouts && line.contains("ct timeout")) ||
+           (!kernel.sockets && line.contains("socket transparent"));
   });
   return base::Join(lines, "\n");
 }
@@ -93,7 +93,7 @@ std::string ValidName(std::string_view text) {
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
   std::string name(text);
   for (char& character : name) {
-    if (kAllowed.find(character) == std::string_view::npos) character = '_';
+    if (!kAllowed.contains(character)) character = '_';
   }
   return name;
 }

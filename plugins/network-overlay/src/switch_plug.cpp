@@ -130,7 +130,7 @@ Result<std::vector<VethPair>> KernelSwitch::CablesOf(const TaskPlug& plug,
 
 Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   if (!open()) return NotOpen();
-  if (plug.task_id.empty() || plug.task_id.find(' ') != std::string::npos) {
+  if (plug.task_id.empty() || plug.task_id.contains(' ')) {
     return Status(Code::kInvalidArgument, "\"" + plug.task_id + "\" is not a task ID");
   }
   SWARM_ASSIGN_OR_RETURN(links::NetworkNamespace space,

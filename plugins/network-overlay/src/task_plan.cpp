@@ -208,7 +208,7 @@ std::string ResolvConf(const pb::ContainerSpec::DNSConfig& dns, bool on_overlay)
   std::string options = Words(dns.options());
   if (on_overlay) {
     out = "nameserver 127.0.0.11\n";
-    if (options.find("ndots:") == std::string::npos) {
+    if (!options.contains("ndots:")) {
       options += options.empty() ? "ndots:0" : " ndots:0";
     }
   } else {

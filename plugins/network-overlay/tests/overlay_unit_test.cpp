@@ -169,9 +169,8 @@ class OverlayUnitTest : public HostsTest {
     return description.engine().plugins_size() > 0;
   }
   std::ptrdiff_t CountNoOverlaysWarnings() const {
-    return std::ranges::count_if(log_->last_formatted(), [](const std::string& line) {
-      return line.find(kNoOverlays) != std::string::npos;
-    });
+    return std::ranges::count_if(
+        log_->last_formatted(), [](const std::string& line) { return line.contains(kNoOverlays); });
   }
   static bool ReachesOtherHost(const TestTask& task) {
     return ReachedFrom(task.space, hosts_->At(1), hosts_->Ip(1)) == hosts_->Ip(0);

@@ -16,7 +16,7 @@ TEST(SavedTasksTest, RegistryLoginsAreRemovedFromNewAndOldFiles) {
   SavedTask saved;
   saved.set_task(task.SerializeAsString());
   const auto has = [&files](const char* path, const char* text) {
-    return ReadFile(files, path)->find(text) != std::string::npos;
+    return ReadFile(files, path)->contains(text);
   };
 
   SavedTasks tasks(files, "/network");

@@ -43,7 +43,7 @@ const api::Release* RollbackThatUndid(const rollout::Releases& releases, const s
 bool IsRecordedVolume(const pb::Mount& mount) {
   const pb::Driver& driver = mount.volume_options().driver_config();
   return mount.type() == pb::Mount::VOLUME && !mount.readonly() && !mount.source().empty() &&
-         mount.source().find("{{") == std::string::npos && driver.options().empty() &&
+         !mount.source().contains("{{") && driver.options().empty() &&
          (driver.name().empty() || driver.name() == "local");
 }
 

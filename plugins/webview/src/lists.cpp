@@ -51,7 +51,7 @@ Status ReadNumber(std::string_view text, const char* name, std::size_t* out) {
 }
 
 bool Matches(const Range& range, std::string_view text) {
-  return range.search.empty() || base::ToLower(text).find(range.search) != std::string::npos;
+  return range.search.empty() || base::ToLower(text).contains(range.search);
 }
 
 template <class M>
@@ -166,8 +166,7 @@ std::span<const VolumeNotice> NoticesOf(const Snapshot& cluster, const pb::Servi
 Json NoticesToJson(std::span<const VolumeNotice> notices, const std::string& reason) {
   Json out = Json::array();
   for (const VolumeNotice& notice : notices) {
-    if (notice.kind() == VolumeNotice::HOME || reason.find(notice.text()) != std::string::npos)
-      continue;
+    if (notice.kind() == VolumeNotice::HOME || reason.contains(notice.text())) continue;
     out.push_back({{"kind", EnumName(notice.kind())}, {"text", notice.text()}});
   }
   return out;

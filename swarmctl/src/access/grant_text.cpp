@@ -76,7 +76,7 @@ std::string DefaultCredentials() {
 }
 
 Status CheckIsNoGrantText(std::string_view folder) {
-  if (folder.find(kGrantPrefix) == std::string_view::npos) return Status::Ok();
+  if (!folder.contains(kGrantPrefix)) return Status::Ok();
   return Bad(
       "--credentials and SWARM_CREDENTIALS take a folder, not the text of a grant\nhint: put the "
       "text into the variable SWARM_GRANT instead");

@@ -17,7 +17,7 @@ bool IsPlainOwnerName(const std::string& text, std::string_view punctuation) {
   constexpr std::size_t kLongest = 255;
   return text.size() <= kLongest && std::ranges::all_of(text, [punctuation](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                  punctuation.find(c) != std::string_view::npos;
+                  punctuation.contains(c);
          });
 }
 

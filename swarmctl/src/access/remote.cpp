@@ -26,15 +26,13 @@ std::string AddressOf(const std::string& socket) {
 std::optional<std::string> MissingSchemeText(const std::string& socket) {
   std::string host = socket.substr(0, socket.find(','));
   if (const std::size_t end = host.find("://"); end != std::string::npos) host.erase(0, end + 3);
-  if (host.empty() || host.find('/') != std::string::npos || host.ends_with(".sock"))
-    return std::nullopt;
+  if (host.empty() || host.contains('/') || host.ends_with(".sock")) return std::nullopt;
   const std::string name = base::HostPort::Split(host).host;
-  const std::string choices =
-      host.find('@') != std::string::npos
-          ? "ssh://" + host
-          : "tcp://" + AddressOf(std::string(kTcp) + host) +
-                " if you have a grant, or ssh://USER@" +
-                (name.find(':') == std::string::npos ? name : "[" + name + "]");
+  const std::string choices = host.contains('@')
+                                  ? "ssh://" + host
+                                  : "tcp://" + AddressOf(std::string(kTcp) + host) +
+                                        " if you have a grant, or ssh://USER@" +
+                                        (!name.contains(':') ? name : "[" + name + "]");
   return socket +
          " is not a valid manager address, because it does not begin with tcp:// or ssh://\nhint: "
          "write " +
@@ -145,7 +143,7 @@ Environment WithCredentials(const Environment& environment, const std::string& f
           "socket, remove " +
           (folder == kGrantInVariable ? "SWARM_GRANT" : "--credentials and SWARM_CREDENTIALS"));
     }
-    if (socket.find(',') == std::string::npos) {
+    if (!socket.contains(',')) {
       SWARM_ASSIGN_OR_RETURN(auto channel, connector->Connect(socket));
       if (check) SWARM_RETURN_IF_ERROR(ProbeManager(*channel, socket, check));
       return channel;

@@ -54,7 +54,7 @@ std::string WithRestLogin(std::string address) {
   const std::size_t host = address.find("//");
   const std::string user = StorageVariable("RESTIC_REST_USERNAME");
   if (!address.starts_with("rest:") || host == std::string::npos || user.empty() ||
-      address.find('@') != std::string::npos)
+      address.contains('@'))
     return address;
   return address.insert(
       host + 2, encoded(user) + ":" + encoded(StorageVariable("RESTIC_REST_PASSWORD")) + "@");

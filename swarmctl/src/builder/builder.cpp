@@ -146,7 +146,7 @@ Result<std::string> RunBuildah(Invocation& run, Builder builder, convert::Build 
   if (adapted.text != text) build.dockerfile_inline = adapted.text;
   // Build without the cache, which cannot be trusted with a Dockerfile that was not adapted.
   if (text.empty() && (foreign || run.flags.Bool("build") ||
-                       ContentOrNothing(build.dockerfile).find("--mount") != std::string::npos))
+                       ContentOrNothing(build.dockerfile).contains("--mount")))
     build.no_cache = true;
   Program command = BuildCommand(builder, build, name);
   // An adapted Dockerfile is passed on standard input, so name the original's ignore file.
@@ -235,8 +235,7 @@ Result<convert::Build> PrepareBuild(Invocation& run, Builder builder, convert::B
         "hint: install buildx, or use --builder with podman or buildah");
   }
   const auto unsupported = [builder](const std::string& cache) {
-    return builder == Builder::kDocker ? cache.find('=') != std::string::npos
-                                       : builder != Builder::kBuildx;
+    return builder == Builder::kDocker ? cache.contains('=') : builder != Builder::kBuildx;
   };
   if (std::erase_if(build.cache_from, unsupported) > 0) {
     run.Warn(subject + ": its cache_from has no effect without docker's plugin buildx");

@@ -117,7 +117,7 @@ std::string StateOfMount(std::string flag, const std::string& context) {
   if (options["type"] != "bind") return "";
   if (options.contains("from") || !context.starts_with('/')) return UniqueState();
   const std::string source = options["source"] + options["src"];
-  return StateOfFiles(source.find('$') == std::string::npos ? context + "/" + source : context);
+  return StateOfFiles(!source.contains('$') ? context + "/" + source : context);
 }
 
 // Follows `stage` (the last stage if empty) through the FROM lines to its base image. Returns "" if

@@ -48,7 +48,7 @@ std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t
     const char* end = strptime(part.c_str(), format, &parts);
     return end != nullptr && *end == '\0';
   };
-  if (day.find('-') != std::string::npos && !read(day, "%F")) return std::nullopt;
+  if (day.contains('-') && !read(day, "%F")) return std::nullopt;
   if (!(std::chrono::year(parts.tm_year + 1900) / (parts.tm_mon + 1) / parts.tm_mday).ok())
     return std::nullopt;
   parts.tm_hour = parts.tm_min = parts.tm_sec = 0;

@@ -202,7 +202,7 @@ void NoteAddressChoice(Invocation& run, const State& state, const std::string& t
   const bool is_public = base::IsPublicAddress(taken);
   const auto other = std::ranges::find_if(state.addresses(), [&](const std::string& address) {
     return base::IsPublicAddress(address) != is_public &&
-           (address.find(':') == std::string::npos) == (taken.find(':') == std::string::npos);
+           (!address.contains(':')) == (!taken.contains(':'));
   });
   if (other == state.addresses().end() || std::ranges::count(state.addresses(), taken) == 0) return;
   run.err += std::string("Note: this node uses its ") + (is_public ? "public" : "private") +

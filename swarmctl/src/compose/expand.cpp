@@ -23,7 +23,7 @@ Status ApplyTag(Node* node) {
     *node = EmptyNode(Kind::kNull, node->place);
   } else if (tag == kOverrideTag || tag == "!!str") {
     node->quoted = true;
-  } else if (std::ranges::find(kTypeTags, tag) != kTypeTags.end()) {
+  } else if (std::ranges::contains(kTypeTags, tag)) {
     node->quoted = false;
   } else {
     return ErrorAt(node->place, "unknown tag " + tag +
@@ -37,7 +37,7 @@ Status ApplyTag(Node* node) {
 Status ExpandScalar(Node* node, const Scope& scope, Context* context) {
   // An interpolated value is always a text, even if it looks like a number.
   node->quoted = node->quoted || !ResolvePlain(node->scalar);
-  if (node->scalar.find('$') == std::string::npos) return Status::Ok();
+  if (!node->scalar.contains('$')) return Status::Ok();
   auto text = variables::Interpolate(node->scalar, scope.lookup, &context->expansion);
   if (!text.ok()) return ErrorAt(node->place, text.status().message());
   node->scalar = *std::move(text);

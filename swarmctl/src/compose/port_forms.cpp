@@ -30,7 +30,7 @@ PortTexts SplitPort(std::string text) {
     return last;
   };
   PortTexts out;
-  if (text.find('/') != std::string::npos) out.protocol = cut_last('/');
+  if (text.contains('/')) out.protocol = cut_last('/');
   out.target = cut_last(':');
   out.published = cut_last(':');
   const bool brackets = text.starts_with('[') && text.ends_with(']');

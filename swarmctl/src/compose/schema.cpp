@@ -403,7 +403,7 @@ void AddKeysBelow(Schema* schema) {
   for (const Row& row : Table()) {
     if (!row.path.starts_with(prefix)) continue;
     const std::string_view name = row.path.substr(prefix.size());
-    if (name.find('.') != std::string_view::npos) continue;
+    if (name.contains('.')) continue;
     schema->keys.push_back({static_cast<const Key&>(row), name, {}});
     AddKeysBelow(&schema->keys.back());
   }

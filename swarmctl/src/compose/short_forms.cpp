@@ -36,7 +36,7 @@ void ApplyMountOption(const std::string& option, Node* mount, Context* context) 
     set("volume", "nocopy", PlainNode("true", place));
   } else if (lower == "z") {
     set("bind", "selinux", TextNode(option, place));
-  } else if (std::ranges::find(kPropagations, lower) != kPropagations.end()) {
+  } else if (std::ranges::contains(kPropagations, lower)) {
     set("bind", "propagation", TextNode(lower, place));
   } else if (option == "cached" || option == "delegated" || option == "consistent") {
     context->Warn(place, "the mount option " + option + " has no effect in a swarm");

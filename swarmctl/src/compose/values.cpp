@@ -60,7 +60,7 @@ Status CheckMode(Node* node, const std::string& what, Context* context) {
 
 Status CheckWord(const Node& node, const Key& key, const std::string& what) {
   std::vector<std::string> words = base::Split(key.words, ' ');
-  if (std::ranges::find(words, node.scalar) != words.end()) return Status::Ok();
+  if (std::ranges::contains(words, node.scalar)) return Status::Ok();
   const std::string last = std::move(words.back());
   words.pop_back();
   return WrongShape(node, what, words.empty() ? last : base::Join(words, ", ") + " or " + last);

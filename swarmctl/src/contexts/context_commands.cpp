@@ -18,7 +18,7 @@ Status SaveContext(bool creates, Invocation& run) {
     return run.Misused(creates ? "name the context and at least one manager"
                                : "name the context, and managers or --credentials");
   const std::string& name = run.arguments[0];
-  if (name.find('/') != std::string::npos) return run.Misused("the context's name must come first");
+  if (name.contains('/')) return run.Misused("the context's name must come first");
   SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
   const Status exists = contexts.CheckHas(name);
   if (!creates && name == kDefaultContext) return Bad("the context default cannot be changed");

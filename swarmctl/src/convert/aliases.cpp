@@ -41,7 +41,7 @@ Status AddLink(Conversion& all, const Fields& link, ServiceDraft& service, Draft
   const std::string key = link.text().substr(0, colon);
   const std::string name = link.text().substr(colon + 1);
   const std::string path = service.Path("links");
-  if (key.empty() || name.empty() || name.find(':') != std::string::npos) {
+  if (key.empty() || name.empty() || name.contains(':')) {
     return link.Error(absl::StrCat(path, ": write SERVICE or SERVICE:NAME, not ", link.text()));
   }
   const auto linked = drafts.find(key);

@@ -9,7 +9,7 @@
 namespace swarm::ctl::convert {
 
 Result<std::vector<std::string>> SplitCommand(const std::string& text) {
-  const bool has_comments = base::Trim(text).find('\n') != std::string_view::npos;
+  const bool has_comments = base::Trim(text).contains('\n');
   std::vector<std::string> out;
   std::string word;
   bool in_word = false;

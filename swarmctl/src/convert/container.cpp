@@ -41,7 +41,7 @@ Status ConvertCommand(Conversion& all, ServiceDraft& service) {
 // Escapes braces that are not a valid template, because they are meant for the application. A text
 // that mentions .Service, .Node or .Task stays a template, so that a mistake in it is reported.
 std::string WithLiteralBraces(const std::string& value) {
-  const auto has = [&value](const char* part) { return value.find(part) != std::string::npos; };
+  const auto has = [&value](const char* part) { return value.contains(part); };
   if (!has("{{") || has(".Service.") || has(".Node.") || has(".Task.") ||
       templates::Expand(value, {}).ok())
     return value;

@@ -64,8 +64,7 @@ class FirewallRules {
       text += "firewall-cmd --permanent";
       for (const std::string& port : ports) {
         absl::StrAppend(
-            &text,
-            " --add-rich-rule='rule family=", from.find(':') == std::string::npos ? "ipv4" : "ipv6",
+            &text, " --add-rich-rule='rule family=", !from.contains(':') ? "ipv4" : "ipv6",
             " source address=", from, " port port=", port, " protocol=", protocol, " accept'");
       }
       text += " && firewall-cmd --reload";

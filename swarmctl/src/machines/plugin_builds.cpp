@@ -36,7 +36,7 @@ std::optional<std::uint32_t> AbiIn(std::string_view bytes) {
 std::string_view FingerprintIn(std::string_view bytes) {
   for (std::size_t at = 0; (at = bytes.find("compiler=", at)) != std::string_view::npos; ++at) {
     const std::string_view text = bytes.substr(at, bytes.find('\0', at) - at);
-    if (text.find(" sanitizer=") != std::string_view::npos) return text;
+    if (text.contains(" sanitizer=")) return text;
   }
   return {};
 }
@@ -54,7 +54,7 @@ std::string MemberOfArchive(const std::string& bytes, std::string_view part) {
   archive_entry* entry = nullptr;
   while (out.empty() && archive_read_next_header(reader.get(), &entry) == ARCHIVE_OK) {
     const char* name = archive_entry_pathname(entry);
-    if (name == nullptr || std::string_view(name).find(part) == std::string_view::npos) continue;
+    if (name == nullptr || !std::string_view(name).contains(part)) continue;
     std::array<char, 1 << 16> block{};
     for (la_ssize_t size = 0;
          (size = archive_read_data(reader.get(), block.data(), block.size())) > 0;)

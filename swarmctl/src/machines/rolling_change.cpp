@@ -129,7 +129,7 @@ std::vector<std::string> RollingChange::AddressesToTry(const pb::Node& node) con
   std::string host = node.has_manager_status()
                          ? base::HostPort::Split(node.manager_status().addr()).host
                          : node.status().addr();
-  if (host.find(':') != std::string::npos) host = "[" + host + "]";
+  if (host.contains(':')) host = "[" + host + "]";
   all.push_back(absl::StrCat("ssh://", like.destination.substr(0, like.destination.rfind('@') + 1),
                              host, like.port.empty() ? "" : ":", like.port));
   return all;

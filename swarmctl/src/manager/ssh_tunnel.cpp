@@ -31,8 +31,7 @@ constexpr std::size_t kMaxSshLine = 4096;
 // pass names to a shell in a ProxyCommand.
 bool IsPlainSshWord(std::string_view word, std::string_view punctuation) {
   return !word.empty() && word[0] != '-' && std::ranges::all_of(word, [punctuation](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-           punctuation.find(c) != std::string_view::npos;
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || punctuation.contains(c);
   });
 }
 

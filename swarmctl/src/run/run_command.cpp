@@ -40,8 +40,7 @@ void ApplyOverrides(const Invocation& run, const StreamRequest::Exec& exec,
     // The node expands placeholders, but this value is literal, so escape its braces.
     std::string& added = *env.Add() = name;
     for (const char c : variable.substr(name.size())) {
-      added +=
-          c == '{' && variable.find("{{") != std::string::npos ? kEscapedBrace : std::string(1, c);
+      added += c == '{' && variable.contains("{{") ? kEscapedBrace : std::string(1, c);
     }
   }
   if (!exec.user().empty()) container->set_user(exec.user());

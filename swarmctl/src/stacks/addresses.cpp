@@ -58,12 +58,12 @@ std::string PortList(std::vector<std::string> ports) {
 std::string PublishAddressesOf(const pb::ServiceSpec& spec) {
   const std::string key(privileges::kPublishAddressLabel);
   const auto bracketed = [](const std::string& address) {
-    return address.find(':') == std::string::npos ? address : "[" + address + "]";
+    return !address.contains(':') ? address : "[" + address + "]";
   };
   for (const auto* labels : {&spec.annotations().labels(), &spec.task().container().labels()}) {
     if (!labels->contains(key)) continue;
     const std::string& value = labels->at(key);
-    if (value.find('=') == std::string::npos) return bracketed(value);
+    if (!value.contains('=')) return bracketed(value);
     const auto ports = privileges::ResolveAddresses(value, spec.endpoint().ports());
     if (!ports.ok()) return "";
     std::vector<std::string> out;

@@ -54,7 +54,7 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
     // without its suffix.
     for (const std::string& of : {name, name.substr(0, name.rfind('-'))}) {
       if (declared.contains(of)) candidates[of].push_back(stored);
-      if (name.find('-') == std::string::npos) break;
+      if (!name.contains('-')) break;
     }
   }
   for (const auto& [name, versions] : candidates) {

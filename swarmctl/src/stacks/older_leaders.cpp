@@ -24,7 +24,7 @@ std::set<std::string> SingleCopyVolumes(const pb::ServiceSpec& spec) {
     const pb::Driver& driver = mount.volume_options().driver_config();
     const bool local = volumes::IsOnLocalDisk(driver.name(), driver.options());
     if (mount.type() == pb::Mount::VOLUME && local && !mount.source().empty() &&
-        mount.source().find("{{") == std::string::npos) {
+        !mount.source().contains("{{")) {
       out.insert(mount.source());
     }
   }

@@ -277,7 +277,7 @@ class MountPlacer {
 
   static Result<MountLocation> ChooseWithoutNode(ProjectPath& path, bool written,
                                                  const std::string& why_not_here) {
-    if (path.path.find("{{") != std::string::npos) {
+    if (path.path.contains("{{")) {
       return Refusal("is a template, and " + why_not_here +
                      "; use a volume with a templated `name`");
     }

@@ -32,7 +32,7 @@ Result<StreamRequest::Exec> ExecOf(Invocation& run) {
   StreamRequest::Exec exec;
   exec.mutable_command()->Assign(run.arguments.begin() + 1, run.arguments.end());
   for (const std::string& variable : run.flags.Strings("env")) {
-    if (variable.find('=') != std::string::npos) {
+    if (variable.contains('=')) {
       exec.add_env(variable);
     } else if (const char* value = std::getenv(variable.c_str())) {
       exec.add_env(variable + "=" + value);

@@ -142,7 +142,7 @@ TEST(AuditClusterTest, ARollbackByTheOrchestratorIsInTheHistory) {
   EXPECT_TRUE(Eventually(
       [&] {
         history = manager.Ctl({"service", "history", "web"}).out;
-        return history.find("automation:orchestrator") != std::string::npos;
+        return history.contains("automation:orchestrator");
       },
       60s));
   EXPECT_THAT(history, ContainsRegex("Rollback\n +update rolled back.*\n.*false → sleep 3600"));

@@ -153,8 +153,8 @@ TEST_F(BackupTest, WithDefaults3ANodeKeepsIdAndLabelsOnlyWithItsStateFolder) {
     ASSERT_TRUE(manager.Start({"--restore", file_}));
     ASSERT_TRUE(Eventually([&] { return manager.Ctl({"node", "inspect", "m1"}).code == 0; }));
     const std::string node = manager.Json({"node", "inspect", "m1"}).dump();
-    EXPECT_EQ(node.find(id) == std::string::npos, lost);
-    EXPECT_EQ(node.find(R"("disk":"db")") == std::string::npos, lost);
+    EXPECT_EQ(!node.contains(id), lost);
+    EXPECT_EQ(!node.contains(R"("disk":"db")"), lost);
   }
   EXPECT_THAT(manager.Json({"node", "inspect", "m1-lost"}).dump(), HasSubstr(R"("disk":"db")"));
   manager.GoodCtl({"node", "remove", "--force", "m1-lost"});
@@ -365,8 +365,7 @@ TEST_F(BackupTest, ALockedClusterIsLockedAgain) {
 
   ASSERT_TRUE(manager.Start({"--restore", file_}));
   const std::string key_file = manager.state() + "/certificates/swarm-node.key";
-  ASSERT_TRUE(
-      Eventually([&] { return ReadText(key_file).find("ENCRYPTED") != std::string::npos; }));
+  ASSERT_TRUE(Eventually([&] { return ReadText(key_file).contains("ENCRYPTED"); }));
   ASSERT_TRUE(manager.Stop());
   EXPECT_TRUE(manager.Start({"--unlock-key", key}));
 }

@@ -67,7 +67,7 @@ TEST_F(FormerManagerTest, ACopyOfItsDiskDoesNotTakeThePlaceOfARunningManager) {
                         copy.address(), "--listen-control-api", copy.socket()},
                        copy.log_path());
   const std::string both = "original=" + original.address() + " copy=" + copy.address();
-  EXPECT_TRUE(Eventually([&] { return copy.log().find(both) != std::string::npos; }, 60s));
+  EXPECT_TRUE(Eventually([&] { return copy.log().contains(both); }, 60s));
   EXPECT_THAT(former().GoodCtl({"node", "inspect", "m2"}), testing::HasSubstr(original.address()));
   cluster_.KillNodes();
 }

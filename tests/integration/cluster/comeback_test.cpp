@@ -47,8 +47,7 @@ class ComebackTest : public testing::Test {
         [&] {
           std::istringstream lines(group_[through].Ctl({"node", "ls"}).out);
           for (std::string line; std::getline(lines, line);) {
-            if (line.find(" " + name + " ") != std::string::npos &&
-                line.find(" READY") != std::string::npos) {
+            if (line.contains(" " + name + " ") && line.contains(" READY")) {
               return true;
             }
           }

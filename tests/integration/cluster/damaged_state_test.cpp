@@ -349,7 +349,7 @@ TEST(DamagedGroupTest, OneOfThreeManagersIsReplacedByFollowingItsError) {
     ASSERT_EQ(done.code, 0) << done.err;
     ASSERT_TRUE(Eventually([&] {
       done = group["m1"].Ctl({"node", "remove", "--force", id});
-      return done.err.find("try again") == std::string::npos;
+      return !done.err.contains("try again");
     }));
     ASSERT_EQ(done.code, 0) << done.err;
     RemoveMembership(group["m3"]);

@@ -134,7 +134,7 @@ class Caller {
 class FailoverTest : public testing::Test {
  protected:
   static bool Logs(const Member& member, const std::string& text) {
-    return Eventually([&] { return member.log().find(text) != std::string::npos; }, 120s);
+    return Eventually([&] { return member.log().contains(text); }, 120s);
   }
 
   bool StartThreeManagers(const std::string& consensus, Host host = Host::kLoopback) {

@@ -55,7 +55,7 @@ class RolesTest : public testing::Test {
   void ExpectWorker(const std::string& through, const std::string& name) {
     EXPECT_TRUE(ManagerIs(group_[through], name, "")) << group_.Logs();
     EXPECT_TRUE(Eventually([&] { return !HasLog(name); }, 60s)) << group_[name].log();
-    EXPECT_TRUE(Eventually([&] { return KeyFile(name).find("raft-dek") == std::string::npos; }));
+    EXPECT_TRUE(Eventually([&] { return !KeyFile(name).contains("raft-dek"); }));
     EXPECT_TRUE(
         Eventually([&] { return NodeColumn(group_[through], name, "Status") == "READY"; }, 60s))
         << group_[name].log();

@@ -35,9 +35,9 @@ class ThreeManagersTest : public testing::Test {
   int Leader(int at) {
     std::istringstream lines(cluster_.node(at).Ctl({"node", "ls"}).out);
     for (std::string line; std::getline(lines, line);) {
-      if (line.find("REACHABLE *") == std::string::npos) continue;
+      if (!line.contains("REACHABLE *")) continue;
       for (int leader = 0; leader < 3; ++leader) {
-        if (line.find("m" + std::to_string(leader + 1) + " ") != std::string::npos) return leader;
+        if (line.contains("m" + std::to_string(leader + 1) + " ")) return leader;
       }
     }
     return -1;
@@ -64,7 +64,7 @@ TEST_F(ThreeManagersTest, EveryManagerAnswersAndTheGroupOutlivesItsLeaders) {
     ASSERT_TRUE(Eventually([&] {
       const Finished run = Create(other, name);
       error = run.err;
-      return run.code == 0 || run.err.find("name conflicts") != std::string::npos;
+      return run.code == 0 || run.err.contains("name conflicts");
     })) << error;
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - killed;
     failovers.push_back(took.count());
@@ -75,9 +75,8 @@ TEST_F(ThreeManagersTest, EveryManagerAnswersAndTheGroupOutlivesItsLeaders) {
   for (int at = 0; at < 3; ++at) {
     EXPECT_TRUE(Eventually([&] {
       const std::string services = cluster_.node(at).Ctl({"service", "ls"}).out;
-      return std::all_of(created.begin(), created.end(), [&](const std::string& name) {
-        return services.find(name) != std::string::npos;
-      });
+      return std::all_of(created.begin(), created.end(),
+                         [&](const std::string& name) { return services.contains(name); });
     })) << "manager "
         << at + 1;
   }
@@ -123,7 +122,7 @@ TEST_F(ThreeManagersTest, WithoutAMajorityErrorsNameTheUnreachableManagers) {
   std::string error;
   EXPECT_TRUE(Eventually([&] {
     error = Create(0, "web").err;
-    return error.find("2 of 3 managers unreachable: ") != std::string::npos;
+    return error.contains("2 of 3 managers unreachable: ");
   })) << error;
   EXPECT_NE(error.find("The swarm does not have a leader."), std::string::npos) << error;
   EXPECT_NE(error.find(cluster_.node(1).address()), std::string::npos) << error;

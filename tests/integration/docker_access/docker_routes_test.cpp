@@ -151,7 +151,7 @@ class DockerRoutesTest : public GrantRig {
   void ExpectRightsOf(const std::string& grant, Role role) {
     for (const Route* route : DistinctRoutes()) {
       const std::string collection = CollectionOf(*route);
-      const bool names_object = route->pattern.find("{}") != std::string::npos;
+      const bool names_object = route->pattern.contains("{}");
       const bool of_stacks = collection != "nodes" && collection != "distribution" &&
                              (names_object || route->pattern.ends_with("/create"));
       const bool allowed = dockerapi::LeastRoleFor(*route).value_or(Role::kAdmin) <= role;
@@ -175,8 +175,7 @@ class DockerRoutesTest : public GrantRig {
           EXPECT_EQ(answer.status, names_object ? 404 : 403) << answer.body;
         } else {
           EXPECT_THAT(answer.status, Not(AnyOf(0, 401, 403, 404))) << answer.body;
-          EXPECT_TRUE(grant.empty() || answer.body.find("bank") == std::string::npos)
-              << answer.body;
+          EXPECT_TRUE(grant.empty() || !answer.body.contains("bank")) << answer.body;
         }
       }
     }

@@ -179,16 +179,14 @@ TEST_F(DockerClientTest, EventsTellWhatChanges) {
   ASSERT_TRUE(Eventually([&] {
     manager_.GoodDocker(
         {"network", "create", "--driver", "overlay", "n" + std::to_string(count++)});
-    return ReadText(log).find("\"Type\":\"network\"") != std::string::npos;
+    return ReadText(log).contains("\"Type\":\"network\"");
   })) << ReadText(log);
   manager_.GoodDocker({"service", "create", "--detach", "--name", "web", "any", "sleep", "3600"});
   manager_.GoodDocker({"service", "update", "--detach", "--replicas", "2", "web"});
-  EXPECT_TRUE(Eventually([&] {
-    return ReadText(log).find("\"replicas.new\":\"2\"") != std::string::npos;
-  })) << ReadText(log);
-  EXPECT_TRUE(Eventually([&] {
-    return ReadText(log).find("\"state.new\":\"running\"") != std::string::npos;
-  })) << ReadText(log);
+  EXPECT_TRUE(Eventually([&] { return ReadText(log).contains("\"replicas.new\":\"2\""); }))
+      << ReadText(log);
+  EXPECT_TRUE(Eventually([&] { return ReadText(log).contains("\"state.new\":\"running\""); }))
+      << ReadText(log);
   manager_.GoodDocker({"service", "rm", "web"});
   EXPECT_TRUE(Eventually([this] { return manager_.TasksIn("RUNNING") == 0; }));
   // A client that listens for events does not delay the manager's shutdown.

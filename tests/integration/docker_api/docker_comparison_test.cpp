@@ -111,8 +111,8 @@ class DockerComparisonTest : public testing::Test {
   // Waits until the command's output contains `text` on both clusters.
   void Await(const Words& command, const std::string& text) {
     const auto both_say = [&] {
-      return engine_.Docker(command).out.find(text) != std::string::npos &&
-             engine_.DockerAt(ours_, command).out.find(text) != std::string::npos;
+      return engine_.Docker(command).out.contains(text) &&
+             engine_.DockerAt(ours_, command).out.contains(text);
     };
     // The engine's update of three tasks takes 20 seconds even on an idle machine.
     ASSERT_TRUE(Eventually(both_say, 180s))

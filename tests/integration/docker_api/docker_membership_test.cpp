@@ -93,7 +93,7 @@ TEST_F(DockerMembershipTest, AManagerCreatesALockedSwarmAndIsUnlocked) {
   key.resize(key.find('\n') + 1);
   EXPECT_THAT(Docker(first_, {"swarm", "unlock"}, key), HasSubstr("not locked"));
   const std::string file = first_.state() + "/certificates/swarm-node.key";
-  ASSERT_TRUE(Eventually([&] { return ReadText(file).find("ENCRYPTED") != std::string::npos; }));
+  ASSERT_TRUE(Eventually([&] { return ReadText(file).contains("ENCRYPTED"); }));
 
   first_.process().Signal(SIGTERM);
   EXPECT_EQ(first_.process().Wait(), 0) << first_.log();

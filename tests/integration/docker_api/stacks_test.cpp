@@ -186,7 +186,7 @@ TEST_F(StacksTest, AStackIsChangedScaledAndRemoved) {
   bool removed = false;
   for (int i = 0; i < 10 && !removed; ++i) {
     manager_.GoodCtl({"service", "update", "shop_web", "--label-add", "n=" + std::to_string(i)});
-    removed = manager_.GoodCtl(deploy).find("secret shop_password removed") != std::string::npos;
+    removed = manager_.GoodCtl(deploy).contains("secret shop_password removed");
   }
   EXPECT_TRUE(removed);
   EXPECT_THAT(manager_.GoodCtl(deploy), Not(HasSubstr("updated")));

@@ -112,8 +112,7 @@ TEST_P(MountedSocketTest, TheLabelGivesAViewersRightsAlsoAfterARestart) {
   ASSERT_TRUE(node.Stop() && node.Start());
   const std::string socket = task + "/root/var/run/docker.sock";
   for (const char* list : {"/services", "/containers/json"}) {
-    EXPECT_TRUE(
-        Eventually([&] { return Get(socket, list).find("tool") != std::string::npos; }, 60s))
+    EXPECT_TRUE(Eventually([&] { return Get(socket, list).contains("tool"); }, 60s))
         << Get(socket, list);
   }
   EXPECT_THAT(Get(socket, "/services"), testing::Not(HasSubstr("hunter2")));

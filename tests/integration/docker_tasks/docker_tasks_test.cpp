@@ -116,8 +116,7 @@ TEST_P(DockerTasksTest, AreContainersFromStartToEnd) {
       [this] {
         const Finished stats =
             manager_->Docker({"stats", "--no-stream", "--format", "{{.Name}} {{.MemUsage}}"});
-        return stats.out.starts_with("web.1." + task_) &&
-               stats.out.find("iB / ") != std::string::npos;
+        return stats.out.starts_with("web.1." + task_) && stats.out.contains("iB / ");
       },
       60s));
 
@@ -134,8 +133,7 @@ TEST_P(DockerTasksTest, AreContainersFromStartToEnd) {
                          events, manager_->DockerEnvironment());
   manager_->GoodDocker({"service", "update", "--detach", "--force", "web"});
   EXPECT_EQ(follower.Wait(60s), 0);
-  EXPECT_TRUE(
-      Eventually([&] { return ReadText(events).find("die " + id_) != std::string::npos; }, 60s))
+  EXPECT_TRUE(Eventually([&] { return ReadText(events).contains("die " + id_); }, 60s))
       << ReadText(events);
   EXPECT_THAT(ReadText(events), StartsWith("start " + id_));
   EXPECT_THAT(manager_->GoodDocker({"ps", "-q"}), Not(HasSubstr(id_)));

@@ -163,9 +163,7 @@ TEST(EngineDiskTest, AFullDiskIsReportedAndRecoveredFrom) {
 
   Execute({"dd", "if=/dev/zero", "of=" + disk + "/filler", "bs=1M", "count=64"});
   manager.Ctl({"service", "scale", "web=2"});
-  EXPECT_TRUE(Eventually([&] {
-    return tasks().find("no space left on device") != std::string::npos;
-  })) << tasks();
+  EXPECT_TRUE(Eventually([&] { return tasks().contains("no space left on device"); })) << tasks();
   EXPECT_EQ(engine.Docker({"ps", "-q"}).out, first);
   EXPECT_NE(manager.Ctl({"engine", "ls"}).out.find(" ready "), std::string::npos);
 

@@ -126,7 +126,7 @@ TEST_F(EngineHostsTest, WorkersTakeAnEngineFromEachOtherAndItsTasksStay) {
   EXPECT_TRUE(AwaitHost("w2")) << Logs();
   workers_[0].process().Signal(SIGCONT);
   EXPECT_TRUE(Eventually([this] {
-    return workers_[0].log().find("another node hosts an engine now") != std::string::npos;
+    return workers_[0].log().contains("another node hosts an engine now");
   })) << workers_[0].log();
   EXPECT_TRUE(Eventually([this] {
     return std::filesystem::is_empty(workers_[0].state() + "/engines");

@@ -68,7 +68,7 @@ TEST_F(EngineTakeoverTest, AnotherManagerGoesOnWithTheSameNodeAndTasks) {
     return cluster_.node(at).Ctl({"node", "inspect", "m" + std::to_string(at + 1)}).out;
   };
   int gone = 0;
-  while (gone < 3 && id_of(gone).find(host) == std::string::npos) ++gone;
+  while (gone < 3 && !id_of(gone).contains(host)) ++gone;
   ASSERT_LT(gone, 3) << host;
   const int left = (gone + 1) % 3;
   cluster_.node(gone).process().Signal(SIGKILL);

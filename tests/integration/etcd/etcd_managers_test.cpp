@@ -27,7 +27,7 @@ bool Succeeds(const Member& manager, const Words& command) {
 }
 
 bool Logs(const Member& member, const std::string& text) {
-  return Eventually([&] { return member.log().find(text) != std::string::npos; }, 60s);
+  return Eventually([&] { return member.log().contains(text); }, 60s);
 }
 
 std::set<std::string> TaskIds(const Member& manager) {
@@ -205,8 +205,7 @@ TEST(EtcdManagersTest, AutolockReplacesTheKeysThatWereStoredUnencrypted) {
   for (const char* name : {"a", "b"}) {
     const auto rotated = [&] {
       const std::string file = ReadText(cluster[name].state() + "/certificates/swarm-node.key");
-      return file.find("ENCRYPTED") != std::string::npos &&
-             file.find("raft-dek-") == std::string::npos;
+      return file.contains("ENCRYPTED") && !file.contains("raft-dek-");
     };
     ASSERT_TRUE(Eventually(rotated, 60s)) << name;
   }

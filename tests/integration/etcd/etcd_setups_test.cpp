@@ -55,7 +55,7 @@ class EtcdSetupsTest : public testing::Test {
     return Eventually([&] { return Write(node); }, 60s);
   }
   static bool AwaitLog(const TestNode& node, const std::string& text) {
-    return Eventually([&] { return node.log().find(text) != std::string::npos; }, 60s);
+    return Eventually([&] { return node.log().contains(text); }, 60s);
   }
   static std::string StrangerWarning(const EtcdServers& etcd, int member = 0) {
     return "etcd at " + etcd.urls()[member] + " is a member of the etcd cluster";
@@ -102,15 +102,14 @@ TEST_F(EtcdSetupsTest, AUserThatMayNotCompactIsDetectedAtStartup) {
   TestNode& earlier = add_first_node(false, "");
   ASSERT_TRUE(earlier.CreateCluster());
   ASSERT_TRUE(EventuallyWrites(earlier));
-  EXPECT_EQ(denied ? AwaitLog(earlier, cure) : earlier.log().find(cure) != std::string::npos,
-            denied);
+  EXPECT_EQ(denied ? AwaitLog(earlier, cure) : earlier.log().contains(cure), denied);
   earlier.Kill();
 
   TestNode& current = add_first_node(true, "");
   ASSERT_TRUE(current.Launch());
   const Finished init = current.Ctl({"init"});
   EXPECT_EQ(init.code != 0, denied);
-  EXPECT_EQ(init.err.find(cure) != std::string::npos, denied) << init.err;
+  EXPECT_EQ(init.err.contains(cure), denied) << init.err;
   current.Kill();
 
   TestNode& by_the_guide = add_first_node(true, ", compact: false");
@@ -137,7 +136,7 @@ TEST_F(EtcdSetupsTest, AReinstalledEtcdMemberIsSkippedWithAWarning) {
   EXPECT_TRUE(Eventually(
       [&] {
         const std::string said = a.Ctl({"node", "ls"}).err;
-        return said.find(etcd.urls()[0] + " lacks this cluster's log") != std::string::npos;
+        return said.contains(etcd.urls()[0] + " lacks this cluster's log");
       },
       60s));
   etcd.Start(1);
@@ -168,7 +167,7 @@ TEST_F(EtcdSetupsTest, ARunningManagerDoesNotMoveToAMemberThatWasRestoredAlone) 
   EXPECT_TRUE(Eventually(
       [&] {
         const std::string said = a.Ctl({"node", "ls"}).err;
-        return said.find(etcd.urls()[2] + " has a copy of this cluster's log") != std::string::npos;
+        return said.contains(etcd.urls()[2] + " has a copy of this cluster's log");
       },
       60s));
   EXPECT_FALSE(Write(a));
@@ -196,8 +195,7 @@ TEST_F(EtcdSetupsTest, AManagerThatStartsOnAMinorityNamesTheUnreachableEndpoints
   TestNode& earlier = cluster.AddNodeWith(NodeWithConsensus(EtcdConsensus(endpoints)));
   const auto warnings = [&] {
     return std::ranges::count_if(base::Split(earlier.log(), '\n'), [&](const std::string& line) {
-      return line.find(kUnconfirmedLog) != std::string::npos &&
-             line.find(silent) != std::string::npos;
+      return line.contains(kUnconfirmedLog) && line.contains(silent);
     });
   };
   ASSERT_TRUE(earlier.CreateCluster());
@@ -314,7 +312,7 @@ TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
   const Words renew = {"timeout", "10", EtcdServers::Program("etcdctl"), "--endpoints=" + proxy};
   // If the proxy cannot renew the lease, it answers late, with a TTL below 600.
   const Finished renewed = Execute(renew + login + Words{"lease", "keep-alive", "--once", lease});
-  const bool possible = renewed.out.find("TTL(600)") != std::string::npos;
+  const bool possible = renewed.out.contains("TTL(600)");
   TestCluster cluster(NodeWithConsensus(EtcdConsensus("'" + proxy + "'", user)), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   EXPECT_TRUE(possible ? KeepsItsLease(etcd, login)

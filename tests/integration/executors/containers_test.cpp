@@ -67,7 +67,7 @@ class ContainersTest : public testing::Test {
     std::string out;
     EXPECT_TRUE(Eventually([&] {
       out = node_.Ctl({"service", "logs", "--raw", service}).out;
-      return out.find("END") != std::string::npos;
+      return out.contains("END");
     })) << out;
     return out;
   }
@@ -199,7 +199,7 @@ TEST_F(ContainersTest, AfterAPowerCutTheTaskIsReplacedAndOnlyItsVolumeIsLeft) {
   EXPECT_TRUE(Eventually([&] { return starts() == "start\nstart\n"; })) << node_.log();
   EXPECT_THAT(node_.Ctl({"service", "ps", "app", "--all", "--no-trunc"}).out,
               HasSubstr("its supervisor or the machine was stopped"));
-  EXPECT_TRUE(Eventually([&] { return written().find(first) == std::string::npos; })) << first;
+  EXPECT_TRUE(Eventually([&] { return !written().contains(first); })) << first;
   RemoveServices({"app"});
   EXPECT_TRUE(Eventually([&] { return std::filesystem::is_empty(executor + "/tasks"); }));
 }
@@ -224,7 +224,7 @@ TEST_F(ContainersTest, AFullDiskEndsNoContainerAndNewOnesStartWhenThereIsSpace) 
   std::string tasks;
   EXPECT_TRUE(Eventually([&] {
     tasks = node_.Ctl({"service", "ps", "late", "--all", "--no-trunc"}).out;
-    return tasks.find("disk full or stalled on 1 node") != std::string::npos;
+    return tasks.contains("disk full or stalled on 1 node");
   })) << tasks;
 
   disk.Free();

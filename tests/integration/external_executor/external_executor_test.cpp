@@ -74,7 +74,7 @@ class ExternalExecutorTest : public testing::Test {
   }
   static bool ProcessIsAlive(int pid) {
     const std::string stat = ReadText("/proc/" + std::to_string(pid) + "/stat");
-    return !stat.empty() && stat.find(") Z ") == std::string::npos;
+    return !stat.empty() && !stat.contains(") Z ");
   }
 
   TemporaryFolder folder_;
@@ -172,8 +172,7 @@ TEST_P(PythonTemplateTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
     EXPECT_TRUE(Eventually(
         [&] {
           const std::string logs = node.Ctl({"service", "logs", "clock"}).out;
-          return logs.find("slot 1") != std::string::npos &&
-                 logs.find("slot 2") != std::string::npos;
+          return logs.contains("slot 1") && logs.contains("slot 2");
         },
         60s));
     EXPECT_EQ(TasksOf(node, "clock"), tasks);

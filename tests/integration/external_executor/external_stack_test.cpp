@@ -181,8 +181,7 @@ TEST_F(ExternalStackTest, ATaskKeepsItsNetworkIfSwarmdHasItsOwnMounts) {
   const std::string task = RunningTask("pages");
   ASSERT_TRUE(worker().Stop() && worker().StartAsEntered());
   const std::string mounts = "/proc/" + std::to_string(worker().process().pid()) + "/mounts";
-  EXPECT_TRUE(
-      Eventually([&] { return ReadText(mounts).find(task + "/net") != std::string::npos; }, 60s));
+  EXPECT_TRUE(Eventually([&] { return ReadText(mounts).contains(task + "/net"); }, 60s));
   EXPECT_TRUE(Answers("8080/file", "image\n"));
   EXPECT_EQ(RunningTask("pages"), task);
 }

@@ -119,7 +119,7 @@ class MixedReplacementTest : public ::testing::Test {
     EXPECT_TRUE(Eventually(
         [&] {
           created = CreateIdle(*leader, service);
-          return created.code == 0 || created.err.find("conflicts") != std::string::npos;
+          return created.code == 0 || created.err.contains("conflicts");
         },
         kElection))
         << created.err;

@@ -42,7 +42,7 @@ class ProfileSwitchTest : public ::testing::Test {
     const std::size_t last = log.rfind("The group's election timing has changed");
     if (last == std::string::npos) return "compatible";
     const std::string line = log.substr(last, log.find('\n', last) - last);
-    return line.find("fast") != std::string::npos ? "fast" : "compatible";
+    return line.contains("fast") ? "fast" : "compatible";
   }
   bool AllUseTiming(const std::string& timing) {
     for (int at = 0; at < kManagers; ++at) {

@@ -127,8 +127,7 @@ class FirewallsTest : public ::testing::Test {
     return node_.Ctl({"node", "inspect", "one", "--format", "json"}).out;
   }
   bool ReportsProblem(bool reports) {
-    return Eventually([&] { return (Description().find(kLabel) != std::string::npos) == reports; },
-                      60s);
+    return Eventually([&] { return (Description().contains(kLabel)) == reports; }, 60s);
   }
   // Stops swarmd with the signal, and expects that none of its rules and interfaces remain. After
   // SIGKILL, swarmd's helper program has to remove them.
@@ -139,7 +138,7 @@ class FirewallsTest : public ::testing::Test {
     std::string left;
     const auto clean = [&] {
       left = Shell("nft list ruleset; iptables-legacy-save; ip link");
-      return left.find("swarm") == std::string::npos;
+      return !left.contains("swarm");
     };
     EXPECT_TRUE(Eventually(clean, 60s)) << left;
   }

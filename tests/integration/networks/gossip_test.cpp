@@ -98,7 +98,7 @@ class Member final : public gossip::ParticipantEvents {
     std::unique_lock lock(mutex_);
     return changed_.wait_for(lock, 20s, [&] {
       for (const auto& [key, record] : records_) {
-        if (record.table == table && record.value.find(text) != std::string::npos) return true;
+        if (record.table == table && record.value.contains(text)) return true;
       }
       return false;
     });
@@ -157,8 +157,7 @@ TEST(GossipTest, AnEngineAcceptsOurMemberAsAPeer) {
         [&] {
           const std::string found =
               engine.Docker({"exec", "theirs", "nslookup", name, "127.0.0.11"}).out;
-          return address.empty() ? found.find("10.99.1.") == std::string::npos
-                                 : found.find(address) != std::string::npos;
+          return address.empty() ? !found.contains("10.99.1.") : found.contains(address);
         },
         20s);
   };
@@ -201,8 +200,7 @@ TEST(GossipTest, AnEngineAcceptsOurMemberAsAPeer) {
   EXPECT_THAT(engine.log(), Not(HasSubstr("timed out")));
 
   member.Leave();
-  EXPECT_TRUE(Eventually(
-      [&] { return engine.log().find("NodeActive --> NodeLeft") != std::string::npos; }, 10s))
+  EXPECT_TRUE(Eventually([&] { return engine.log().contains("NodeActive --> NodeLeft"); }, 10s))
       << engine.log();
   EXPECT_TRUE(resolves("more", ""));
 }

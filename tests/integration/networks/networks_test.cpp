@@ -119,8 +119,7 @@ class NetworksTest : public LanTest {
   };
 
   bool ManagerLosesAMember() {
-    return Eventually(
-        [&] { return Node(0).log().find("does not answer any more") != std::string::npos; }, 60s);
+    return Eventually([&] { return Node(0).log().contains("does not answer any more"); }, 60s);
   }
 
   bool over_ipv6_ = false;  // whether the nodes know each other by IPv6 addresses

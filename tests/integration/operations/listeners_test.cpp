@@ -61,7 +61,7 @@ class ListenersTest : public testing::Test {
         {"-H", "Authorization: Bearer " + token_, "http://" + At(webview_port_) + "/api" + path});
   }
   bool Logs(const std::string& text) const {
-    return Eventually([&] { return manager_.log().find(text) != std::string::npos; });
+    return Eventually([&] { return manager_.log().contains(text); });
   }
 
   template <class Address>

@@ -163,8 +163,7 @@ TEST_F(MonitoringTest, AFullDiskIsShownAndKeepsTasksAwayUntilThereIsRoom) {
                               disk + "\"]}}\n"))
       << manager.log();
   const auto shows = [&](const Words& command, const std::string& text) {
-    return Eventually([&] { return manager.Ctl(command).out.find(text) != std::string::npos; },
-                      60s);
+    return Eventually([&] { return manager.Ctl(command).out.contains(text); }, 60s);
   };
   ASSERT_TRUE(shows({"node", "ls", "--format", "json"}, "swarm.condition.disk-full"));
   EXPECT_TRUE(shows({"node", "ls", "--format", "{{.DiskFree}} {{.Error}}"}, "0 B disk-full: "));
@@ -238,8 +237,7 @@ TEST_F(MonitoringTest, UnusableMetricsAndDebugAddressesDoNotPreventAStart) {
   ASSERT_TRUE(
       second.StartWithConfig("listen: {metrics: \"" + taken + "\", debug: \"0.0.0.0:6060\"}\n"))
       << second.log();
-  EXPECT_TRUE(Eventually([&] { return second.log().find("in use") != std::string::npos; }))
-      << second.log();
+  EXPECT_TRUE(Eventually([&] { return second.log().contains("in use"); })) << second.log();
   EXPECT_THAT(second.log(), HasSubstr("they need a loopback address"));
 }
 

@@ -198,7 +198,7 @@ TEST_F(BuildsTest, PushesToARegistryWithTheLoginOfAHelper) {
   WriteScript(home_ / "docker-credential-test", R"(echo '{"Username":"ann","Secret":"hunter2"}')");
   const auto prints = [&n1](const std::string& page) {
     const Words logs = {"service", "logs", "shop_web"};
-    return Eventually([&] { return n1.Ctl(logs).out.find(page) != std::string::npos; }, 60s);
+    return Eventually([&] { return n1.Ctl(logs).out.contains(page); }, 60s);
   };
 
   WriteText(project_ / "Dockerfile", "FROM scratch\nCOPY missing /\n");

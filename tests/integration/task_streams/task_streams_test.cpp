@@ -157,7 +157,7 @@ class TaskStreamsTest : public testing::Test {
           [&] {
             if (!ask.empty()) type(ask);
             screen = Execute(tmux + Words{"capture-pane", "-p", "-J", "-S", "-"}).out;
-            return screen.find(text) != std::string::npos;
+            return screen.contains(text);
           },
           kStreamTimeout);
     };

@@ -81,7 +81,7 @@ TEST(UsageClusterTest, ABusyProcessIsScaledByItsCpuWithoutPrometheus) {
   EXPECT_TRUE(Eventually(
       [&] {
         history = manager.Ctl({"service", "history", "web"}).out;
-        return history.find("deploy.replicas: 2 → 1") != std::string::npos;
+        return history.contains("deploy.replicas: 2 → 1");
       },
       60s))
       << history;

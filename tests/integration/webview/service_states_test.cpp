@@ -102,9 +102,9 @@ class ServiceStatesTest : public testing::Test {
     const std::string label = "{service=\"" + one.name + "\"} ";
     // A row of `swarmctl top` has the replicas, then the usage, and ends with the problem.
     const std::string row = RestOfLine(manager.Ctl({"top"}).out, one.name + " ");
-    const bool agrees = row.find(" " + one.tasks + " ") != std::string::npos &&
+    const bool agrees = row.contains(" " + one.tasks + " ") &&
                         base::Trim(row).ends_with(one.reason) &&
-                        (!one.reason.empty() || row.find(':') == std::string::npos);
+                        (!one.reason.empty() || !row.contains(':'));
     return {{"service ls", listed("service", "{{.State}} {{.Tasks}} {{.Problem}}")},
             {"stack ls", listed("stack", "{{.State}} {{.Problem}}")},
             {"top", agrees ? "agrees" : row},

@@ -126,7 +126,7 @@ class OneManagerTest : public testing::TestWithParam<int> {
     EXPECT_TRUE(Eventually([&] { return !files(at).Exists("/state/raft"); })) << nodes_.log(at);
     EXPECT_TRUE(Eventually([&] {
       const auto key = ReadFile(files(at), "/state/certificates/swarm-node.key");
-      return key.ok() && key->find("raft-dek") == std::string::npos;
+      return key.ok() && !key->contains("raft-dek");
     }));
     EXPECT_TRUE(Eventually([&] { return nodes_.ready(at); })) << nodes_.log(at);
     EXPECT_TRUE(Becomes(at, pb::NodeStatus::READY)) << nodes_.log(at);
@@ -147,9 +147,8 @@ class PromotionSimulationTest : public OneManagerTest {
     node_id_ = Listed(kM2).id();
     nodes_.network().SetDelay(std::chrono::milliseconds(10), std::chrono::milliseconds(10));
     ASSERT_TRUE(Eventually([&] { return SetRole(kM2, pb::MANAGER).ok(); }));
-    ASSERT_TRUE(nodes_.RunUntil(
-        [&] { return nodes_.log(kM2).find("becomes a manager") != std::string::npos; },
-        std::chrono::minutes(1)));
+    ASSERT_TRUE(nodes_.RunUntil([&] { return nodes_.log(kM2).contains("becomes a manager"); },
+                                std::chrono::minutes(1)));
     nodes_.simulation().RunFor(GetParam() * std::chrono::milliseconds(10));
   }
   void ExpectToLeadAlone() {
@@ -192,8 +191,7 @@ TEST_P(OneManagerTest, ANodeWhosePromotionFailsStaysAWorkerAfterARestart) {
   JoinAsWorker(kM2);
   nodes_.taken_addresses().insert(AddressOf(kM2));
   ASSERT_TRUE(Eventually([&] { return SetRole(kM2, pb::MANAGER).ok(); }));
-  ASSERT_TRUE(Eventually(
-      [&] { return nodes_.log(kM2).find("cannot become a manager") != std::string::npos; }));
+  ASSERT_TRUE(Eventually([&] { return nodes_.log(kM2).contains("cannot become a manager"); }));
   nodes_.PowerOff(kM2);
   nodes_.PowerOn(kM2);
   EXPECT_TRUE(Eventually([&] { return nodes_.ready(kM2); })) << nodes_.log(kM2);
@@ -250,7 +248,7 @@ TEST_P(RolesSimulationTest, TheLastTwoLogsOfADemotedManagerStayAndFollowAutolock
     const auto key =
         ReadFile(files(kM3), "/state/replaced/" + name + "/certificates/swarm-node.key");
     EXPECT_THAT(key.ok() ? *key : "", HasSubstr("raft-dek"));
-    return key.ok() && key->find("ENCRYPTED") != std::string::npos;
+    return key.ok() && key->contains("ENCRYPTED");
   };
   ASSERT_EQ(Demote(kM3), Status::Ok());
   ExpectWorker(kM3);
@@ -268,7 +266,7 @@ TEST_P(RolesSimulationTest, TheLastTwoLogsOfADemotedManagerStayAndFollowAutolock
   for (const char* kept : {"log-1", "log-2"}) {
     ASSERT_TRUE(Eventually([&] {
       const auto key = ReadFile(files(kM3), "/state/certificates/swarm-node.key");
-      return key->find("ENCRYPTED") == std::string::npos && SetRole(kM3, pb::MANAGER).ok();
+      return !key->contains("ENCRYPTED") && SetRole(kM3, pb::MANAGER).ok();
     }));
     ExpectManager(kM3);
     ASSERT_TRUE(Eventually([&] { return Demote(kM3).ok(); }));
@@ -304,12 +302,11 @@ TEST_P(RolesSimulationTest, ForceNewClusterKeepsTheDataAndOtherManagersRejoin) {
   ExpectManager(kM3);
   // m2 was removed, so it has to join as a new node.
   nodes_.PowerOn(kM2);
-  EXPECT_TRUE(Eventually([&] {
-    return nodes_.log(kM2).find("and leaves it now") != std::string::npos;
-  })) << nodes_.log(kM2);
+  EXPECT_TRUE(Eventually([&] { return nodes_.log(kM2).contains("and leaves it now"); }))
+      << nodes_.log(kM2);
   EXPECT_FALSE(nodes_.ready(kM2)) << "a node that was removed does not get ready";
   EXPECT_TRUE(Eventually([&] {
-    return nodes_.log(kM2).find("remove /state/left and start it again") != std::string::npos;
+    return nodes_.log(kM2).contains("remove /state/left and start it again");
   })) << nodes_.log(kM2);
   nodes_.PowerOff(kM2);
   ASSERT_EQ(files(kM2).RemoveAll("/state/left"), Status::Ok());

@@ -33,7 +33,7 @@ inline std::string BundledProgram(const std::string& name) {
 // Returns the path of a program, or "" if it is not installed. A program that the operator has put
 // into /usr/local is preferred.
 inline std::string FindInstalled(const std::string& name) {
-  if (name.find('/') != std::string::npos)
+  if (name.contains('/'))
     return name.starts_with('/') && ::access(name.c_str(), X_OK) == 0 ? name : "";
   for (const char* folder :
        {"/usr/local/sbin/", "/usr/local/bin/", "/usr/bin/", "/usr/sbin/", "/sbin/", "/bin/"}) {

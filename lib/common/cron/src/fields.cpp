@@ -53,7 +53,7 @@ class FieldParser {
     SWARM_ASSIGN_OR_RETURN(const Range range, ValuesOf(values));
     unsigned step = 1;
     if (slash != std::string_view::npos) {
-      if (values != "*" && values.find('-') == std::string_view::npos) {
+      if (values != "*" && !values.contains('-')) {
         return FieldError("a step needs a range, such as " + std::string(values) + "-" +
                           std::to_string(field_.last) + std::string(item.substr(slash)));
       }

@@ -51,10 +51,10 @@ std::string EscapeJavaScript(std::string_view text) {
     const std::string_view rune = gotext::FirstRune(text);
     const char32_t value = gotext::DecodeRune(rune);
     text.remove_prefix(rune.size());
-    if (kBackslashEscaped.find(rune) != std::string_view::npos) {
+    if (kBackslashEscaped.contains(rune)) {
       out += '\\';
       out += rune;
-    } else if (value < ' ' || kUnicodeEscaped.find(rune) != std::string_view::npos ||
+    } else if (value < ' ' || kUnicodeEscaped.contains(rune) ||
                (value >= 0x80 && !gotext::IsPrintable(value))) {
       out += "\\u" + Hex(value, value > 0xfffff ? 6 : value > 0xffff ? 5 : 4);
     } else {

@@ -25,7 +25,7 @@ bool IsValue(std::string_view text) {
   // The characters that classic Swarm allows, plus "@" for images that are named by their digest.
   constexpr std::string_view kOthers = ":-_ \t\n\r\f.*/()?+[]\\^$|@";
   return !text.empty() && std::all_of(text.begin(), text.end(), [&](char c) {
-    return IsLetter(c) || IsDigit(c) || kOthers.find(c) != std::string_view::npos;
+    return IsLetter(c) || IsDigit(c) || kOthers.contains(c);
   });
 }
 
@@ -36,7 +36,7 @@ Status Invalid(std::string text) { return {Code::kInvalidArgument, std::move(tex
 Result<Pattern> Pattern::Parse(std::string_view text) {
   const bool regular = text.size() > 1 && text.front() == '/' && text.back() == '/';
   Pattern out;
-  if (!regular && text.find('*') == std::string_view::npos) {
+  if (!regular && !text.contains('*')) {
     out.exact_ = text;
     return out;
   }

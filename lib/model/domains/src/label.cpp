@@ -36,12 +36,12 @@ Status LabelError(std::string_view item, const std::string& why) {
 }
 
 std::string HostErrorText(std::string_view host) {
-  if (host.find('*') != std::string_view::npos)
+  if (host.contains('*'))
     return "has an invalid wildcard: * must be the whole first part, as in *.example.com";
   if (std::ranges::any_of(host, [](char c) { return static_cast<unsigned char>(c) > 127; })) {
     return "has non-ASCII letters: write the domain in the form that begins with xn--";
   }
-  if (host.find('_') != std::string_view::npos)
+  if (host.contains('_'))
     return "has an underscore, which a domain cannot contain: write a hyphen instead";
   return "has no valid domain: write a name such as shop.example.com, not an IP address";
 }
@@ -49,7 +49,7 @@ std::string HostErrorText(std::string_view host) {
 Result<Route> ParseOne(std::string_view item) {
   std::string_view rest = item;
   if (base::ToLower(rest.substr(0, 8)) == "https://") rest.remove_prefix(8);
-  if (rest.find("://") != std::string_view::npos) {
+  if (rest.contains("://")) {
     return LabelError(item, "names a protocol: write only DOMAIN:PORT");
   }
   const std::size_t colon = rest.find(':');

@@ -42,9 +42,8 @@ std::string Sentence(const Fault& fault) {
   if (fault.what.starts_with("ports/")) {
     const std::string ports = fault.what.substr(fault.what.find('/') + 1);
     return fault.peer + " does not answer " + node + " at published TCP " +
-           (ports.find(',') == std::string::npos ? "port " : "ports ") + ports +
-           ": let such connections pass " + way + ", also in the rules for forwarding on " +
-           fault.peer +
+           (!ports.contains(',') ? "port " : "ports ") + ports + ": let such connections pass " +
+           way + ", also in the rules for forwarding on " + fault.peer +
            ". If they are closed on purpose, set probe_ports: false in the network plugin of " +
            node;
   }

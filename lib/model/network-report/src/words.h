@@ -22,7 +22,7 @@ inline std::optional<int> NumberAfter(const std::string& what, std::string_view 
 inline int TunnelBytesAt(const std::string& address) {
   constexpr int kOverIpv4 = 50;
   constexpr int kOverIpv6 = 70;
-  return address.find(':') == std::string::npos ? kOverIpv4 : kOverIpv6;
+  return !address.contains(':') ? kOverIpv4 : kOverIpv6;
 }
 
 }  // namespace swarm::network_report

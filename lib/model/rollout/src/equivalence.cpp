@@ -60,10 +60,9 @@ void CanonicalizeContainer(pb::ContainerSpec* container) {
   container->set_image(FamiliarImage(container->image()));
   // Ignore variables without a value, because earlier releases left them out.
   auto* env = container->mutable_env();
-  env->erase(
-      std::remove_if(env->begin(), env->end(),
-                     [](const std::string& entry) { return entry.find('=') == std::string::npos; }),
-      env->end());
+  env->erase(std::remove_if(env->begin(), env->end(),
+                            [](const std::string& entry) { return !entry.contains('='); }),
+             env->end());
   // The order matters only among entries with the same name.
   SortBy(env, [](std::string_view entry) { return entry.substr(0, entry.find('=')); });
   SortBy(container->mutable_hosts(),

@@ -53,7 +53,7 @@ Result<std::string> CredentialHelperOf(std::string_view config, const std::strin
       if (RegistryOfAddress(entry.key()) == registry) name = TextOfMember(*own, entry.key());
     }
   }
-  if (name.find('/') != std::string::npos) {
+  if (name.contains('/')) {
     return Status(Code::kInvalidArgument,
                   "its credential helper for " + registry + " is a path, but must be a name");
   }

@@ -22,9 +22,8 @@ bool IsAlnum(char c) {
 // Whether the name consists of letters and digits. Characters of `inner` may occur inside it.
 bool HasValidCharacters(std::string_view name, std::string_view inner) {
   return !name.empty() && IsAlnum(name.front()) && IsAlnum(name.back()) &&
-         std::all_of(name.begin(), name.end(), [inner](char c) {
-           return IsAlnum(c) || inner.find(c) != std::string_view::npos;
-         });
+         std::all_of(name.begin(), name.end(),
+                     [inner](char c) { return IsAlnum(c) || inner.contains(c); });
 }
 
 // As in SwarmKit, the size must be strictly below `limit`.

@@ -172,11 +172,10 @@ class Importer {
           return several;
       }
       SWARM_ASSIGN_OR_RETURN(const std::string full_name, FullName(given.empty() ? name : given));
-      if (full_name.find('@') != std::string::npos && !full_name.ends_with(chosen.digest)) {
+      if (full_name.contains('@') && !full_name.ends_with(chosen.digest)) {
         return BadArchive("the image " + full_name + " has another digest, " + chosen.digest);
       }
-      if (full_name.find('@') == std::string::npos &&
-          std::ranges::count_if(entries, HasNodePlatform) > 1) {
+      if (!full_name.contains('@') && std::ranges::count_if(entries, HasNodePlatform) > 1) {
         SWARM_ASSIGN_OR_RETURN(chosen, Write(WriteIndex(entries)));
       }
       if (out.emplace(full_name, chosen.digest).first->second != chosen.digest) return several;
@@ -247,7 +246,7 @@ class Importer {
                                                        ImportedImage& imported) {
     const std::vector<std::string> none;
     const auto present = parts_.catalog.Find(full_name);
-    if (!present || !present->loaded || full_name.find('@') != std::string::npos) return none;
+    if (!present || !present->loaded || full_name.contains('@')) return none;
     auto all = ReadContents(parts_.blobs, imported.digest()).platforms;
     if (all.size() != 1) return none;
     const Contents earlier = ReadContents(parts_.blobs, present->digest);

@@ -155,7 +155,7 @@ class DiskStore final : public Store {
       for (std::string& digest : found->Digests()) out.push_back(std::move(digest));
     }
     for (const std::string& digest : parts_.catalog.BlobsOfIndex(info)) {
-      if (std::ranges::find(out, digest) == out.end()) out.push_back(digest);
+      if (!std::ranges::contains(out, digest)) out.push_back(digest);
     }
     return out;
   }
@@ -210,7 +210,7 @@ class DiskStore final : public Store {
   // [blocking]
   Result<ImageInfo> AddName(const ImageInfo& info, const std::string& name) {
     SWARM_ASSIGN_OR_RETURN(const std::string full_name, FullName(name));
-    if (full_name.find('@') != std::string::npos) {
+    if (full_name.contains('@')) {
       return Status(Code::kInvalidArgument,
                     "the new name " + name + " has a digest; give it a tag");
     }
@@ -293,7 +293,7 @@ class DiskStore final : public Store {
     if (!own) return nullptr;
     const auto answered = resolved_until_.find(full_name);
     const bool certain =
-        full_name.find('@') != std::string::npos ||
+        full_name.contains('@') ||
         (answered != resolved_until_.end() && parts_.clock.SteadyNow() < answered->second) ||
         (!parts_.options.peers && (own->loaded || parts_.options.pull != PullPolicy::kAlways));
     return certain ? parts_.catalog.Get(own->manifest) : nullptr;

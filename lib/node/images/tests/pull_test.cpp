@@ -27,9 +27,8 @@ std::string Answer(int status, const std::string& headers = "", const std::strin
 
 std::ptrdiff_t Count(const RegistryServer& server, const std::string& part) {
   const auto requests = server.requests();
-  return std::count_if(requests.begin(), requests.end(), [&](const std::string& line) {
-    return line.find(part) != std::string::npos;
-  });
+  return std::count_if(requests.begin(), requests.end(),
+                       [&](const std::string& line) { return line.contains(part); });
 }
 
 // Holds a registry's requests back until the gate is opened.
@@ -248,8 +247,8 @@ TEST_F(PullTest, ShowsTheLoginToNoOtherServer) {
   std::atomic<bool> leaked = false;
   server_.Intercept([&](const Request& request) {
     // The server may be shown the anonymous token that it has issued itself, and nothing else.
-    if (request.head.find("Authorization: Bearer own") != std::string::npos) return std::string();
-    if (request.head.find("Authorization") != std::string::npos) leaked = true;
+    if (request.head.contains("Authorization: Bearer own")) return std::string();
+    if (request.head.contains("Authorization")) leaked = true;
     if (count_ > 0 && request.path.starts_with("/token"))
       return Answer(200, "", R"({"token":"own"})");
     const std::string challenge =
@@ -296,7 +295,7 @@ TEST_F(PullTest, AsksMirrorsFirstAndFallsBackOnWrongBytes) {
   RegistryServer mirror;
   Push(mirror, "team/app:v1", image_);
   mirror.Intercept([this](const Request& request) {
-    return request.path.find(image_.layers[1]) != std::string::npos ? Answer(200, "", "lie") : "";
+    return request.path.contains(image_.layers[1]) ? Answer(200, "", "lie") : "";
   });
   ASSERT_EQ(
       node_.Open([&](StoreOptions& options) { options.mirrors[server_.host()] = {mirror.host()}; }),

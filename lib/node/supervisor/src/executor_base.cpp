@@ -103,7 +103,7 @@ void ExecutorBase::Configure(const pb::Node& node) noexcept {
 Result<std::unique_ptr<Controller>> ExecutorBase::NewController(
     const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept {
   const std::string& id = task.id();
-  if (id.empty() || id.find('/') != std::string::npos || id.front() == '.') {
+  if (id.empty() || id.contains('/') || id.front() == '.') {
     return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
   }
   auto controller = Control(task, std::move(dependencies));

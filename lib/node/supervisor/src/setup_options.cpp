@@ -29,7 +29,7 @@ Status CheckSysctls(const pb::ContainerSpec& container, bool host_network) {
     const bool is_namespaced =
         network || name.starts_with("fs.mqueue.") ||
         std::ranges::find(kNamespacedSysctls, name) != std::end(kNamespacedSysctls);
-    if (is_namespaced && name.find('/') == std::string::npos) continue;
+    if (is_namespaced && !name.contains('/')) continue;
     return {Code::kInvalidArgument,
             "sysctl " + name + " is not in a separate kernel namespace; set it on the machine"};
   }

@@ -26,7 +26,7 @@ std::vector<std::int32_t> FindHelpers(const std::string& folder) {
     const auto pid = static_cast<std::int32_t>(std::strtol(entry->d_name, nullptr, 10));
     if (pid <= 1) continue;
     const std::string line = ReadProcFile("/proc/" + std::to_string(pid) + "/cmdline");
-    if (line.ends_with(argument) && line.find("/swarm-") != std::string::npos) out.push_back(pid);
+    if (line.ends_with(argument) && line.contains("/swarm-")) out.push_back(pid);
   }
   return out;
 }
@@ -49,7 +49,7 @@ Result<ProcessRecord> FindSupervisor(const std::string& folder) {
     out.process_start = StartTimeOf(out.process);
     // Skip the foreground process, whose child is itself a helper (the supervisor). A helper
     // without any child is accepted: it is a supervisor whose task has just exited.
-    const bool waits = std::ranges::find(helpers, out.process) != helpers.end();
+    const bool waits = std::ranges::contains(helpers, out.process);
     if (!waits) return out;
   }
   return Status(Code::kNotFound, "no supervisor of " + folder);

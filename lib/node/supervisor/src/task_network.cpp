@@ -23,7 +23,7 @@ namespace {
 std::string MachineResolvConf() {
   std::string text = ReadWhole("/etc/resolv.conf");
   // 127.0.0.53 is systemd-resolved, which tasks cannot reach. Use its upstream servers instead.
-  if (text.find("nameserver 127.0.0.53") == std::string::npos) return text;
+  if (!text.contains("nameserver 127.0.0.53")) return text;
   std::string behind = ReadWhole("/run/systemd/resolve/resolv.conf");
   return behind.empty() ? text : behind;
 }

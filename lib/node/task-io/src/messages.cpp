@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kOutputHead = 100;
 constexpr std::size_t kOutputTail = 300;
 
-bool HasNul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
+bool HasNul(std::string_view text) { return text.contains('\0'); }
 
 // Each run of spaces and control characters becomes one space.
 std::string OneLine(std::string_view raw) {
@@ -46,7 +46,7 @@ Status CheckExec(const ExecOptions& options) {
     return {Code::kInvalidArgument, "a command and its settings cannot contain the character NUL"};
   }
   for (const std::string& variable : options.env) {
-    if (variable.starts_with('=') || variable.find('=') == std::string::npos) {
+    if (variable.starts_with('=') || !variable.contains('=')) {
       return {Code::kInvalidArgument, "the variable \"" + variable + "\" must be NAME=VALUE"};
     }
   }

@@ -14,7 +14,7 @@ constexpr std::uint32_t kMaxUint16 = std::numeric_limits<std::uint16_t>::max();
 Status Invalid(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 Status CheckNoNul(std::string_view what, const std::string& text) {
-  if (text.find('\0') == std::string::npos) return Status::Ok();
+  if (!text.contains('\0')) return Status::Ok();
   return Invalid(std::string(what) + " must not contain a NUL byte");
 }
 

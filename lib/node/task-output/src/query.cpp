@@ -53,7 +53,7 @@ struct LineFilter::Patterns {
     // anchor remains.
     const std::string loose = text.substr(text.starts_with('^') ? 1 : 0);
     for (const char* anchor : {"^", "\\A", "\\z", "(?-"}) {
-      if (loose.find(anchor) != std::string::npos) return;
+      if (loose.contains(anchor)) return;
     }
     of_records.emplace("(?m)" + loose, PatternOptions());
   }

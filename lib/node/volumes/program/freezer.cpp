@@ -63,8 +63,8 @@ void AddGroups(const std::string& parent, const std::function<bool(const std::st
 std::vector<std::string> FindControlGroups(const std::vector<std::string>& name_parts) {
   std::vector<std::string> out;
   const auto matches = [&](const std::string& group) {
-    return std::ranges::any_of(
-        name_parts, [&](const std::string& part) { return group.find(part) != std::string::npos; });
+    return std::ranges::any_of(name_parts,
+                               [&](const std::string& part) { return group.contains(part); });
   };
   if (!name_parts.empty()) AddGroups(FreezerRoot(), matches, &out);
   std::ranges::sort(out);

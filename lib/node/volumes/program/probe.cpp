@@ -168,7 +168,7 @@ void ProbeFolders() {
     alarm(kIdleSeconds);
     std::string writers;
     const std::string line = ProbeLine(path, &types, &writers);
-    const bool whole = line.find(' ') != std::string::npos;
+    const bool whole = line.contains(' ');
     if (!base::WriteAll(1, (whole ? base::Join({line, boot_id + writers}, " ") : line) + "\n"))
       return;
   }

@@ -89,7 +89,7 @@ class Snapshot {
     const std::vector<std::string> groups = FindControlGroups(names);
     const std::string found = base::Join(groups, " ");
     for (const std::string& writer : writers) {
-      if (writer.starts_with(kMayNotRun) || found.find(writer) != std::string::npos) continue;
+      if (writer.starts_with(kMayNotRun) || found.contains(writer)) continue;
       return OutcomePacket(Code::kAborted,
                            "cannot pause " + writer + ", which has no cgroup in " + FreezerRoot());
     }

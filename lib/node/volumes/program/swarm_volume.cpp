@@ -68,7 +68,7 @@ void Export(const std::string& folder) {
   // GNU tar exits with 1 if files changed while it read them, as they do in a volume in use. For
   // other tars, 1 is a failure. Only GNU tar prints the totals, after the end of the archive.
   if (WIFEXITED(status) && WEXITSTATUS(status) <= 1) {
-    if (tar_errors.find("Total bytes written") != std::string::npos) return;
+    if (tar_errors.contains("Total bytes written")) return;
     Exit(Code::kFailedPrecondition, "tar has written no archive; install GNU tar on the node");
   }
   const std::string first =

@@ -25,7 +25,7 @@ FolderProbe ParseProbe(const std::string& line) {
     writer.set_name("process " + parts[0] + " (" + parts[1] + ")");
     writer.set_container_id(parts[2]);
   }
-  const auto has = [&flags](char flag) { return flags.find(flag) != std::string::npos; };
+  const auto has = [&flags](char flag) { return flags.contains(flag); };
   if (has(kIsFolder)) out.set_state(FolderProbe::FOLDER);
   if (has(kIsMissing)) out.set_state(FolderProbe::MISSING);
   if (has(kIsNoFolder)) out.set_state(FolderProbe::NO_FOLDER);
@@ -62,7 +62,7 @@ void Prober::Probe(const std::vector<std::string>& paths,
   run->probes.resize(paths.size());
   run->done = std::move(done);
   for (std::size_t i = 0; helper_.installed() && i < paths.size(); ++i) {
-    if (!paths[i].starts_with('/') || paths[i].find('\0') != std::string::npos) continue;
+    if (!paths[i].starts_with('/') || paths[i].contains('\0')) continue;
     run->probes[i].set_state(FolderProbe::TIMED_OUT);
     if (hanging_.contains(paths[i])) continue;
     run->asked.push_back(paths[i]);

@@ -24,7 +24,7 @@ void SizeCache::Complete(std::vector<NodeVolume> volumes, bool fresh, Listed don
   Listing& listing = listings_[key];
   std::map<std::string, Measurement> before = std::exchange(known_, {});
   for (const NodeVolume& volume : volumes) {
-    if (volume.path().empty() || volume.path().find('\0') != std::string::npos) continue;
+    if (volume.path().empty() || volume.path().contains('\0')) continue;
     known_.insert(before.extract(volume.path()));
     const auto last = known_.find(volume.path());
     const bool is_new = last == known_.end();

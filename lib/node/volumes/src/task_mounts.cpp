@@ -22,8 +22,7 @@ constexpr const char* kSlotTargetLabel = "swarm.slot.target";
 std::string NamePart(const std::string& text) {
   constexpr std::size_t kLongest = 63;
   std::string out = text.substr(0, kLongest);
-  std::ranges::replace_if(
-      out, [](char c) { return kNameCharacters.find(c) == std::string_view::npos; }, '-');
+  std::ranges::replace_if(out, [](char c) { return !kNameCharacters.contains(c); }, '-');
   return out;
 }
 

@@ -38,7 +38,7 @@ class QuotedValues {
       Mark(name, value);
       const std::string quoted = gotext::Quote(value);
       if (quoted.size() != value.size() + 2) Mark(name, quoted.substr(1, quoted.size() - 2));
-      if (value.find('=') == std::string::npos) continue;
+      if (!value.contains('=')) continue;
       // Look for each option of mount(8) separately, because an engine reorders them.
       for (const auto part : absl::StrSplit(value, ',')) {
         const std::string option(part);
@@ -92,7 +92,7 @@ class QuotedValues {
       HideValues(shown.get());
       public_bytes_ = shown->SerializeAsString();
     }
-    return public_bytes_->find(value) != std::string::npos;
+    return public_bytes_->contains(value);
   }
 
   std::string_view text_;

@@ -27,7 +27,7 @@ class AskedList {
 // A mount of an unknown folder. Only the permission `mount` without a pattern covers it.
 Asked AnyFolder() { return {Kind::kMount, "", true}; }
 
-bool HasTemplate(std::string_view text) { return text.find("{{") != std::string_view::npos; }
+bool HasTemplate(std::string_view text) { return text.contains("{{"); }
 
 // With these options of mount(8), the kernel ignores the type of file system.
 bool MayBind(std::string_view options) {
@@ -41,14 +41,14 @@ bool MayBind(std::string_view options) {
 bool IsRemoteOrMemory(std::string_view type) {
   constexpr std::array<std::string_view, 6> kTypes = {"nfs",  "nfs4", "cifs",
                                                       "smb3", "ceph", "tmpfs"};
-  return std::ranges::find(kTypes, type) != kTypes.end();
+  return std::ranges::contains(kTypes, type);
 }
 
 // File systems that show nothing but the block device that they are given.
 bool IsOnDisk(std::string_view type) {
   constexpr std::array<std::string_view, 7> kTypes = {"ext2",  "ext3", "ext4", "xfs",
                                                       "btrfs", "vfat", "exfat"};
-  return std::ranges::find(kTypes, type) != kTypes.end();
+  return std::ranges::contains(kTypes, type);
 }
 
 void AddMount(const pb::Mount& mount, const Labelled& labelled, AskedList* out) {
@@ -60,9 +60,7 @@ void AddMount(const pb::Mount& mount, const Labelled& labelled, AskedList* out) 
     // These options could turn the tmpfs into a bind mount. A backslash counts too, because the
     // options are JSON, in which an escape could hide such a word.
     const std::string& options = mount.tmpfs_options().options();
-    const auto has = [&options](const char* word) {
-      return options.find(word) != std::string::npos;
-    };
+    const auto has = [&options](const char* word) { return options.contains(word); };
     if (has("bind") || has("remount") || has("move") || has("\\")) out->Add(AnyFolder());
   } else if (auto asked = AskedByVolume(mount.volume_options().driver_config())) {
     out->Add(*std::move(asked));

@@ -12,8 +12,7 @@ bool IsDefaultCapability(const Asked& asked) {
   constexpr std::array<std::string_view, 14> kDefaults = {
       "AUDIT_WRITE",      "CHOWN",   "DAC_OVERRIDE", "FOWNER", "FSETID",  "KILL",   "MKNOD",
       "NET_BIND_SERVICE", "NET_RAW", "SETFCAP",      "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"};
-  return asked.kind == Kind::kCapability &&
-         std::ranges::find(kDefaults, asked.what) != kDefaults.end();
+  return asked.kind == Kind::kCapability && std::ranges::contains(kDefaults, asked.what);
 }
 
 std::string_view DangerOf(const Asked& asked) {

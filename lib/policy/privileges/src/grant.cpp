@@ -158,11 +158,10 @@ std::string HowToPermit(std::string_view grant, const std::vector<Asked>& missin
   // administrator pastes it into a shell.
   std::vector<Asked> harmless = missing;
   for (Asked& one : harmless) {
-    std::ranges::replace_if(
-        one.what, [kPlain](char c) { return kPlain.find(c) == std::string_view::npos; }, '?');
+    std::ranges::replace_if(one.what, [kPlain](char c) { return !kPlain.contains(c); }, '?');
   }
   std::string list = ListOf(harmless);
-  if (list.find('?') != std::string::npos) list = "'" + list + "'";
+  if (list.contains('?')) list = "'" + list + "'";
   return "ask an administrator to run `swarmctl access update " + std::string(grant) +
          " --allow=" + list + "`";
 }

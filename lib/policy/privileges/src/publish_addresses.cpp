@@ -106,7 +106,7 @@ Result<std::vector<std::string>> AddressesIn(const std::vector<Binding>& binding
       continue;
     }
     if (binding.address.empty()) return std::vector<std::string>();
-    if (std::ranges::find(out, binding.address) == out.end()) out.push_back(binding.address);
+    if (!std::ranges::contains(out, binding.address)) out.push_back(binding.address);
   }
   // Refuse a port that the list omits. Otherwise a change of a port's number would open it on all
   // addresses.

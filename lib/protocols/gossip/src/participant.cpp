@@ -47,7 +47,7 @@ constexpr Duration kLeavePoll = 50ms;
 
 Status CheckOptions(const ParticipantOptions& options) {
   if (options.name.empty() || options.name.size() > kLongestMemberName ||
-      options.name.find('/') != std::string::npos) {
+      options.name.contains('/')) {
     return {Code::kInvalidArgument, "no member can have the name \"" + options.name + "\""};
   }
   if (AddressBytes(options.address).empty()) {

@@ -21,8 +21,8 @@ constexpr int kMaxSlowness = 7;
 constexpr Duration kAnnounceDeathFor = 30s;
 
 bool IsValidMember(const Member& member) {
-  if (member.name.empty() || member.name.size() > kLongestName ||
-      member.name.find('/') != std::string::npos || member.meta.size() > kLongestMeta) {
+  if (member.name.empty() || member.name.size() > kLongestName || member.name.contains('/') ||
+      member.meta.size() > kLongestMeta) {
     return false;
   }
   // `versions` begins with the oldest and the newest protocol version that the member speaks.

@@ -23,7 +23,7 @@ constexpr std::size_t kEntryBytes = 160;  // overhead besides key and value
 
 bool IsId(const std::string& text) {
   // Docker Engines join these ids with slashes, and split them there again.
-  return !text.empty() && text.size() <= kLongestId && text.find('/') == std::string::npos;
+  return !text.empty() && text.size() <= kLongestId && !text.contains('/');
 }
 
 std::size_t BytesOf(const std::string& key, const Entry& entry) {

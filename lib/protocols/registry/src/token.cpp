@@ -38,7 +38,7 @@ Result<Origin> OriginOf(std::string_view url) {
   }
   url.remove_prefix(url.find("//") + 2);
   out.host = url.substr(0, url.find_first_of("/?#\\"));
-  if (out.host.empty() || out.host.find('@') != std::string::npos) {
+  if (out.host.empty() || out.host.contains('@')) {
     return Status(Code::kInvalidArgument, "not an address of a server");
   }
   return out;
@@ -68,7 +68,7 @@ http::Request TokenRequest(const Challenge& challenge, const Login& login,
     return request;
   }
   request.method = "GET";
-  request.url += (request.url.find('?') == std::string::npos ? "?" : "&") + query;
+  request.url += (!request.url.contains('?') ? "?" : "&") + query;
   if (!login.username.empty()) {
     request.url += "&account=" + http::Escape(login.username);
     request.headers.emplace_back(

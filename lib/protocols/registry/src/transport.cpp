@@ -30,7 +30,7 @@ Result<std::string> ReadAuthorities(FileSystem& files, const std::vector<std::st
   std::string out;
   for (const std::string& path : paths) {
     SWARM_ASSIGN_OR_RETURN(const std::string pem, ReadFile(files, path));
-    if (pem.find("-----BEGIN CERTIFICATE-----") == std::string::npos) {
+    if (!pem.contains("-----BEGIN CERTIFICATE-----")) {
       return Status(Code::kInvalidArgument, path + " holds no certificate in PEM");
     }
     out.append(pem).append("\n");

@@ -122,7 +122,7 @@ Json GetSecretBody(const pb::SecretSpec& secret, const Task& task) {
 Result<std::string> SocketOf(const std::string& driver, const std::string& folder) {
   const std::string socket = folder + "/" + driver + ".sock";
   struct stat found{};
-  const bool plain = driver.find('/') == std::string::npos;
+  const bool plain = !driver.contains('/');
   if (plain && stat(socket.c_str(), &found) == 0 && S_ISSOCK(found.st_mode)) return socket;
   const std::string where =
       plain ? "It has to listen on " + socket + ", on every manager."

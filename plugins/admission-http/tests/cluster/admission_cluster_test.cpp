@@ -273,8 +273,7 @@ TEST_F(AdmissionClusterTest, TheFailurePoliciesApplyWhileADockerEngineLeads) {
   const std::string id = manager.NodeId();
   engine.GoodDocker({"node", "demote", id});
   ASSERT_TRUE(
-      Eventually([&] { return manager.log().find("certificate was renewed") != std::string::npos; },
-                 kElection));
+      Eventually([&] { return manager.log().contains("certificate was renewed"); }, kElection));
   ASSERT_TRUE(
       Eventually([&] { return engine.Docker({"node", "promote", id}).code == 0; }, kElection));
   ASSERT_TRUE(cluster_.AwaitManagers(2));

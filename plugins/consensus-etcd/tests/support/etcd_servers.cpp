@@ -112,7 +112,7 @@ std::string EtcdServers::StartProxy() {
   const auto answers = [&] {
     const Finished health =
         Execute({Program("etcdctl"), "--endpoints=" + address, "endpoint", "health"});
-    return health.code == 0 || health.err.find("user name is empty") != std::string::npos;
+    return health.code == 0 || health.err.contains("user name is empty");
   };
   if (!Eventually(answers, 60s)) throw std::runtime_error(ReadText(folder_ / "proxy.log"));
   return "http://" + address;

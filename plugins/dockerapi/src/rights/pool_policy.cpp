@@ -78,7 +78,7 @@ class RequestedPrivilegesReader {
   // The pool reads "db7/host" as the host network of the engine db7. "container:NAME" counts too,
   // because that container may be in the host network.
   void AddNetwork(const std::string& name) {
-    AddIf(name == "host" || name.ends_with("/host") || name.find("container:") != std::string::npos,
+    AddIf(name == "host" || name.ends_with("/host") || name.contains("container:"),
           Kind::kHostNetwork);
   }
 
@@ -169,7 +169,7 @@ class RequestedPrivilegesReader {
       if (colon == std::string::npos) continue;  // the target of an anonymous volume
       // The pool strips the engine from "db7/data", so it would turn "db7//etc" into "/etc".
       const std::string source = bind.substr(0, colon);
-      if (source.starts_with('/') || source.find("//") != std::string::npos) {
+      if (source.starts_with('/') || source.contains("//")) {
         Add(privileges::AskedByFolder(source));
       }
     }

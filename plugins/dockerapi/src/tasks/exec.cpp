@@ -79,7 +79,7 @@ Result<ExecPtr> ReadExec(const Json& body, const TaskContainer& container) {
   if (start->command().empty()) return Status(Code::kInvalidArgument, "No exec command specified");
   for (std::string& variable : StringListIn(body, "Env")) {
     // Clients send only the name of a variable that is unset in their environment. Skip it.
-    if (variable.find('=') != std::string::npos) start->add_env(std::move(variable));
+    if (variable.contains('=')) start->add_env(std::move(variable));
   }
   start->set_user(TextIn(body, "User"));
   start->set_working_dir(TextIn(body, "WorkingDir"));

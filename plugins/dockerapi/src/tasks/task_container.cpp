@@ -73,7 +73,7 @@ Async<Status> AddTasksCalled(Api& api, const std::string& name, std::vector<Task
 
 std::vector<TaskContainer> OwnTasksCalled(const Api& api, const std::string& name) {
   if (!AsksAgent(api)) return {};
-  const bool is_id = name.find('.') == std::string::npos;
+  const bool is_id = !name.contains('.');
   std::vector<TaskContainer> found =
       api.own.Containers(is_id ? std::string_view(name) : TaskIdIn(name));
   std::erase_if(found, [&name, shown = ShownTasks(api)](const TaskContainer& one) {

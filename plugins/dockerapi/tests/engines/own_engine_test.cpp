@@ -166,7 +166,7 @@ TEST_F(OwnEngineTest, AnOldEngineRefusesASecondNetworkOfOneName) {
 
 TEST_F(OwnEngineTest, AnOldEngineConnectsFurtherNetworksAfterTheCreation) {
   db7_.On("POST /containers/create", [](FakeConnection& connection, const FakeRequest& request) {
-    const bool both = request.body.find("alias") != std::string::npos;
+    const bool both = request.body.contains("alias");
     connection.Answer(both ? 400 : 201,
                       both ? R"({"message":"Container cannot be connected to network endpoints"})"
                            : R"({"Id":"new"})");

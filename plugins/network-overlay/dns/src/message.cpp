@@ -131,7 +131,7 @@ std::optional<Head> ReadHead(std::string_view message) {
 }
 
 std::optional<Record> AddressRecord(const std::string& address, std::uint32_t seconds) {
-  const bool ipv6 = address.find(':') != std::string::npos;
+  const bool ipv6 = address.contains(':');
   std::string data(ipv6 ? 16 : 4, '\0');
   if (inet_pton(ipv6 ? AF_INET6 : AF_INET, address.c_str(), data.data()) != 1) return std::nullopt;
   return Record{ipv6 ? Type::kAddress6 : Type::kAddress, seconds, std::move(data)};

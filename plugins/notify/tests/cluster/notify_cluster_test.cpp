@@ -33,7 +33,7 @@ class NotifyClusterTest : public testing::Test {
     return chat_;
   }
   bool AwaitMessage(const std::string& text) {
-    return Eventually([&] { return Chat().find(text) != std::string::npos; }, kElection);
+    return Eventually([&] { return Chat().contains(text); }, kElection);
   }
 
   std::mutex mutex_;

@@ -45,7 +45,7 @@ inline bool SeeSameFiles(const FolderProbe& a, const FolderProbe& b) {
   if (a.shared()) return (b.has_files() || !a.has_files()) && (b.database() || !a.database());
   // An inode text with a birth time (before the slash) is unique without the boot id. That matters
   // for nodes that are containers on one machine, whose boot ids may differ.
-  const bool is_unique = a.inode().find('/') != std::string::npos;
+  const bool is_unique = a.inode().contains('/');
   return !a.inode().empty() && a.inode() == b.inode() && (is_unique || a.boot_id() == b.boot_id());
 }
 
