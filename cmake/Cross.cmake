@@ -22,5 +22,5 @@ set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/${triplet}/pkgconfig:${CMAKE
 find_program(SWARM_MOLD mold REQUIRED)
 file(CREATE_LINK ${SWARM_MOLD} ${CMAKE_SYSROOT}/ld.mold SYMBOLIC)
 foreach(kind EXE SHARED MODULE)
-  set(CMAKE_${kind}_LINKER_FLAGS_INIT -B${CMAKE_SYSROOT})
+  set(CMAKE_${kind}_LINKER_FLAGS_INIT "-B${CMAKE_SYSROOT} -fuse-ld=mold")
 endforeach()
