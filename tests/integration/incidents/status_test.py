@@ -147,6 +147,9 @@ class MachinesTest(StatusRig):
         self.expect_first(r"it needs 2 of its 3 managers.\nn1 cannot reach n[23] .*, n[23] ")
         self.start_node(3)
         self.restore_power(2)
+        # The returned node may have rows that the backup lacks.
+        left = self.expect_first("stayed behind in .*shop_data.* n2", "shop")
+        self.ctl(*shlex.split(re.search(r"swarmctl (volume forget [^`]*)", left["text"])[1]))
         self.expect_well("shop")
         self.add_node(4)
         for number in 1, 2, 3, 4:
