@@ -25,6 +25,11 @@ endif()
 
 # Debian's Abseil includes <ciso646>, which libstdc++ answers with a #warning.
 set(SWARM_LIBRARY_OPTIONS -Wno-cpp)
+# conda-forge's libstdc++ is configured for an old C library, so its timed waits would follow the wall clock. A clock
+# that is set back would then stop all timers. Other builds of libstdc++ define these macros themselves.
+foreach(wait COND_CLOCKWAIT MUTEX_CLOCKLOCK RWLOCK_CLOCKLOCK)
+  list(APPEND SWARM_LIBRARY_OPTIONS -D_GLIBCXX_USE_PTHREAD_${wait}=1)
+endforeach()
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   # clang would take the headers of the distribution's GCC.
   swarm_ask_gcc(libgcc -print-libgcc-file-name)

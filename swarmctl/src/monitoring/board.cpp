@@ -241,7 +241,7 @@ std::vector<Board::Row> Board::NodeRows() {
          pb::NodeStatus::State_Name(node.status().state()),
          pb::NodeSpec::Availability_Name(node.spec().availability()),
          !node.has_manager_status() ? std::string()
-         : manager.leader()         ? "LEADER"
+         : manager.leader() ? "LEADER"
                             : pb::RaftMemberStatus::Reachability_Name(manager.reachability()),
          {known ? std::to_string(count) : "-", Padded(count)},
          node.status().addr()},
