@@ -1,5 +1,7 @@
 #include "restore_stack.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <map>
 
@@ -364,9 +366,9 @@ Status AwaitServices(Job& job, const std::string& stack, SteadyTime deadline) {
       if (event.kind() == api::RolloutEvent::FAILURE) failure = event.text();
     }
     if (progress.failed()) {
-      return {Code::kFailedPrecondition, "stack " + stack +
-                                             " was not deployed completely: " + failure +
-                                             "\nhint: remove the cause, and repeat the command"};
+      return {Code::kFailedPrecondition,
+              absl::StrCat("stack ", stack, " was not deployed completely: ", failure,
+                           "\nhint: remove the cause, and repeat the command")};
     }
     if (progress.done()) break;
     request.set_id(progress.id());
