@@ -26,7 +26,9 @@ set(CPACK_DEBIAN_PACKAGE_SOURCE swarmd)
 set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/before_packing.cmake)
 set(CPACK_SWARM_LIBDIR ${CMAKE_INSTALL_LIBDIR})
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+# Not for the client, whose file `triggers` would become executable, which Debian's rules forbid.
+set(CPACK_DEBIAN_DAEMON_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_DEBIAN_HEADERS_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(same "(= ${PROJECT_VERSION})")
 
 set(debian ${CMAKE_CURRENT_SOURCE_DIR}/debian)
@@ -50,7 +52,9 @@ set(CPACK_DEBIAN_CLIENT_PACKAGE_SUGGESTS openssh-client)
 set(CPACK_DEBIAN_CLIENT_DESCRIPTION "This is the command line, for managers that run swarmd or a Docker Engine.
 It includes the libraries that it shares with the daemon.")
 file(CONFIGURE OUTPUT shlibs CONTENT "libswarm_api 0 swarmctl ${same}\nlibswarm_core 0 swarmctl ${same}\n")
-set(CPACK_DEBIAN_CLIENT_PACKAGE_CONTROL_EXTRA ${debian}/triggers ${CMAKE_CURRENT_BINARY_DIR}/shlibs)
+configure_file(debian/triggers triggers COPYONLY)
+set(CPACK_DEBIAN_CLIENT_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_BINARY_DIR}/triggers ${CMAKE_CURRENT_BINARY_DIR}/shlibs)
+file(CHMOD ${CPACK_DEBIAN_CLIENT_PACKAGE_CONTROL_EXTRA} PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
 
 set(CPACK_DEBIAN_HEADERS_PACKAGE_NAME swarmd-dev)
 set(CPACK_DEBIAN_HEADERS_PACKAGE_SECTION libdevel)
