@@ -5,13 +5,13 @@ swarm_add_plugin(controlapi
     src/clusters.cpp src/configs.cpp src/container_spec.cpp src/control_api.cpp src/durations.cpp src/extensions.cpp src/filters.cpp
     src/gate.cpp src/health.cpp src/network_addresses.cpp src/networks.cpp src/node_removal.cpp
     src/nodes.cpp src/outside.cpp src/references.cpp src/registrar.cpp src/root_rotation.cpp src/resources.cpp src/secrets.cpp src/service_checks.cpp
-    src/protection_warnings.cpp src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
+    src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
     src/services.cpp src/task_lists.cpp src/task_selection.cpp src/task_summary.cpp src/task_spec.cpp src/tasks.cpp src/volumes.cpp
     src/past_changes.cpp src/secret_redaction.cpp src/watch_api.cpp src/watch_message.cpp src/watch_selector.cpp src/watcher.cpp
     src/request_limits.cpp src/deployments.cpp src/reviewed_write.cpp src/cluster_problems.cpp src/problem_service.cpp
     src/problem_listing.cpp src/service_advice.cpp src/service_problems.cpp src/node_problems.cpp
     src/network_problems.cpp src/check_runner.cpp
-  LINK swarm_attachment swarm_network_report swarm_access_roles swarm_admission_servers swarm_conditions swarm_plugin_list PkgConfig::absl_strings swarm_cron swarm_domains swarm_mesh swarm_task_counts swarm_task_wire swarm_cfssl swarm_consensus swarm_constraint swarm_defaults swarm_reasons swarm_slots swarm_jobs swarm_spec swarm_privileges swarm_registry swarm_rollout swarm_secret_driver swarm_base swarm_template swarm_validation swarm_pki)
+  LINK swarm_attachment swarm_network_report swarm_access_roles swarm_admission_servers swarm_conditions swarm_plugin_list PkgConfig::absl_strings swarm_cron swarm_mesh swarm_task_counts swarm_task_wire swarm_cfssl swarm_consensus swarm_constraint swarm_defaults swarm_reasons swarm_slots swarm_jobs swarm_spec swarm_privileges swarm_registry swarm_rollout swarm_secret_driver swarm_base swarm_template swarm_validation swarm_pki)
 swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/external_ca_test.cpp
           tests/service_spec_test.cpp tests/service_statuses_test.cpp tests/task_lists_test.cpp

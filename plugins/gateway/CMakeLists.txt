@@ -9,7 +9,7 @@ swarm_install_program(swarm-gateway)
 swarm_add_plugin(gateway
   PROTOCOL swarmd/v1/gateway.proto swarmd/v1/gateway_nodes.proto
   SOURCES src/site_feed.cpp
-          src/domain_admission.cpp
+          src/domain_admission.cpp src/protection_advisor.cpp
           src/node_proxy.cpp src/node_units.cpp
           src/site_follower.cpp src/watchdog.cpp
           src/acme_client.cpp src/bundle.cpp src/domain_table.cpp src/gateway_records.cpp
@@ -18,7 +18,7 @@ swarm_add_plugin(gateway
           src/rule_labels.cpp src/site_routes.cpp
   LINK swarm_access_roles swarm_http swarm_pki PkgConfig::absl_strings PkgConfig::absl_time
        swarm_attachment swarm_automation swarm_base swarm_conditions swarm_constraint swarm_defaults swarm_domains swarm_own_tasks gateway_haproxy
-       swarm_machine_check)
+       swarm_admission_servers swarm_machine_check)
 add_dependencies(swarm_gateway swarm-gateway)
 swarm_add_test(gateway_certificates_test LABEL unit
   SOURCES tests/bundle_test.cpp tests/order_timing_test.cpp tests/rules_test.cpp tests/site_keeper_test.cpp
@@ -26,7 +26,8 @@ swarm_add_test(gateway_certificates_test LABEL unit
 target_link_libraries(gateway_lib PRIVATE swarm_privileges swarm_spec)
 # It brings in the namespace `access`, which hides the function.
 swarm_compile_alone(gateway_lib src/domain_admission.cpp)
-swarm_add_test(domain_admission_test LABEL unit SOURCES tests/domain_admission_test.cpp
+swarm_add_test(domain_admission_test LABEL unit
+  SOURCES tests/domain_admission_test.cpp tests/protection_advisor_test.cpp
   LINK gateway_lib swarm_fakes)
 swarm_add_test(gateway_haproxy_test LABEL integration WAITS SOURCES tests/site_loader_test.cpp
   LINK gateway_lib swarm_test_support)

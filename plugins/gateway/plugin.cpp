@@ -10,6 +10,7 @@
 #include "machine_check/check.h"
 #include "machine_check/probes.h"
 #include "node_units.h"
+#include "protection_advisor.h"
 #include "rule_labels.h"
 #include "site_keeper.h"
 #include "swarm/fingerprint.h"
@@ -80,6 +81,7 @@ constexpr UnitDescriptor kUnits[] = {
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
     {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
     machine_check::UnitFor<&CheckMachine>(),
+    UnitOf<ProtectionAdvisor>(Scope::kNode),
 };
 
 }  // namespace

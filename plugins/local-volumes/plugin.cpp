@@ -11,11 +11,13 @@
 #include "project_node.h"
 #include "reports.h"
 #include "second_writers.h"
+#include "service_data/labels.h"
 #include "swarm/fingerprint.h"
 #include "swarm/gateway.h"
 #include "swarm/known_labels.h"
 #include "swarm/problems.h"
 #include "users.h"
+#include "volume_catalog.h"
 #include "volume_service.h"
 #include "volumes/labels.h"
 
@@ -102,9 +104,9 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
 }
 
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
-  return DeclareLabels({{std::string(volumes::kPolicyLabel)},
+  return DeclareLabels({{std::string(service_data::kPolicyLabel)},
                         {std::string(volumes::kNearLabel)},
-                        {std::string(volumes::kMachineLabel)},
+                        {std::string(service_data::kMachineLabel)},
                         {std::string(project::kNodeLabel)}});
 }
 
@@ -120,6 +122,7 @@ constexpr UnitDescriptor kUnits[] = {
     UnitOf<VolumeAdmission>(Scope::kNode, constraint::PlacementAffinity::kRole),
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
     {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
+    UnitOf<VolumeCatalog>(Scope::kNode),
 };
 
 }  // namespace

@@ -5,7 +5,7 @@ swarm_add_plugin(orchestrator
           src/task_rules.cpp src/task_writes.cpp src/tools.cpp
           src/updater.cpp src/updater_limit.cpp src/updater_status.cpp
   LINK swarm_audit_roles swarm_base swarm_constraint swarm_defaults swarm_reasons swarm_slots swarm_jobs swarm_spec)
-target_link_libraries(orchestrator_lib PRIVATE swarm_automation swarm_volume_roles)
+target_link_libraries(orchestrator_lib PRIVATE swarm_automation)
 swarm_add_test(orchestrator_test LABEL unit
   SOURCES tests/enforcer_test.cpp tests/global_test.cpp tests/jobs_test.cpp tests/reaper_test.cpp tests/replicated_test.cpp
           tests/restart_test.cpp tests/startup_test.cpp tests/task_rules_test.cpp tests/updater_test.cpp

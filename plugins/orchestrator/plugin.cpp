@@ -12,7 +12,8 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       {"orchestrator",
        {swarm::Table::kCluster, swarm::Table::kNode, swarm::Table::kService, swarm::Table::kTask}},
       [author = swarm::audit::Author(host, "orchestrator")](swarm::ComponentContext& context) {
-        return std::make_unique<swarm::orchestrator::Orchestrator>(context, author);
+        return std::make_unique<swarm::orchestrator::Orchestrator>(
+            context, author, swarm::service_data::FindCatalog(context.host()));
       });
 }
 

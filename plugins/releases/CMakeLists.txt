@@ -3,7 +3,7 @@ swarm_add_plugin(releases
           src/versions.cpp src/migration_rules.cpp src/progress_feed.cpp src/rollout_requests.cpp src/rollouts.cpp
           src/stack_state.cpp
   LINK swarm_access_roles swarm_base swarm_defaults swarm_slots swarm_jobs swarm_fields swarm_rollout swarm_spec swarm_task_counts
-       swarm_validation swarm_volume_roles)
+       swarm_validation swarm_service_data)
 swarm_add_test(releases_test LABEL unit
   SOURCES tests/release_rules_test.cpp tests/release_service_test.cpp tests/releases_test.cpp
   LINK releases_descriptor swarm_fakes)

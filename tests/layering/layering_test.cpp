@@ -72,6 +72,27 @@ class LayeringTest : public testing::Test {
     return out;
   }
 
+  // Returns the plugins, libraries and programs whose product code includes a header that begins
+  // with one of the prefixes.
+  std::set<std::string> UsersOf(const std::vector<std::string>& prefixes) const {
+    std::vector<std::string> owners = {"client", "swarmd", "swarmctl"};
+    owners.append_range(Below("lib", ""));
+    owners.append_range(Below("plugins", ""));
+    std::set<std::string> users;
+    for (const std::string& owner : owners) {
+      for (const std::string& file : tree_.Sources(owner)) {
+        if (InTests(file)) continue;
+        for (const Include& include : tree_.Includes(file)) {
+          const auto matches = [&](const std::string& one) {
+            return include.target.starts_with(one);
+          };
+          if (std::ranges::any_of(prefixes, matches)) users.insert(owner);
+        }
+      }
+    }
+    return users;
+  }
+
   const SourceTree tree_;
 };
 
@@ -177,6 +198,34 @@ TEST_F(LayeringTest, EveryLibraryHasTwoUsers) {
     users.erase(library);
     EXPECT_GE(users.size(), 2U) << library << " is used by " << testing::PrintToString(users);
   }
+}
+
+// Any other plugin asks through the role data-catalog/1 (service_data/catalog.h).
+TEST_F(LayeringTest, OnlyTheListedFoldersKnowLocalVolumes) {
+  EXPECT_THAT(
+      UsersOf({"volumes/", "swarmd/v1/local_volumes", "swarmd/v1/node_volumes"}),
+      testing::UnorderedElementsAre(
+          "plugins/local-volumes", "lib/node/volumes",
+          // These keep the volumes' files on the nodes.
+          "plugins/agent", "lib/node/supervisor", "plugins/executor-docker",
+          "plugins/executor-external", "plugins/executor-oci",
+          // These relay, authorise and record the calls about volumes.
+          "plugins/task-streams", "plugins/access", "plugins/audit",
+          // These make such calls.
+          "plugins/backup", "plugins/dockerapi", "plugins/usage", "plugins/webview", "swarmctl"));
+}
+
+TEST_F(LayeringTest, OnlyTheListedFoldersKnowDomains) {
+  EXPECT_THAT(
+      UsersOf({"domains/", "swarmd/v1/gateway"}),
+      testing::UnorderedElementsAre(
+          "plugins/gateway", "lib/model/domains",
+          // A domain needs a port of the routing mesh, and a node that can serve it.
+          "plugins/allocator", "lib/model/constraint", "lib/model/spec", "lib/model/rollout",
+          // A domain belongs to a stack.
+          "plugins/access",
+          // These show domains to users.
+          "plugins/webview", "swarmctl"));
 }
 
 TEST_F(LayeringTest, OnlyTheHttpLibraryKnowsBeastAndCurl) {

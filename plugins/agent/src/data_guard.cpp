@@ -6,6 +6,7 @@
 #include "reasons/reasons.h"
 #include "volume_users.h"
 #include "volumes/expectation.h"
+#include "volumes/labels.h"
 #include "volumes/task_mounts.h"
 #include "volumes/ties.h"
 

@@ -11,6 +11,7 @@
 #include "jobs/one_off.h"
 #include "output_archive.h"
 #include "reasons/reasons.h"
+#include "service_data/labels.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
 #include "task_io/attachable.h"
@@ -234,7 +235,7 @@ void Worker::Assign(const pb::Task& task) {
 
 bool Worker::GetsSlotVolumes(const pb::Task& task, const std::string& executor) const {
   if (!keeps_data_ || task.has_job_iteration() || task.service_id().empty()) return false;
-  if (volumes::HasPolicy(task.service_annotations(), volumes::kDisposable)) return false;
+  if (service_data::HasPolicy(task.service_annotations(), service_data::kDisposable)) return false;
   return std::ranges::count(VolumeStoresOf(parts_.executors), executor, &NamedStore::executor) > 0;
 }
 

@@ -6,7 +6,9 @@
 #include "last_policy.h"
 #include "project/labels.h"
 #include "service/release_records.h"
+#include "service_data/labels.h"
 #include "swarm/times.h"
+#include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
 #include "volumes/ties.h"
@@ -205,7 +207,8 @@ bool MayBeDumped(const Item& item) {
   if (item.writers.size() != 1 || item.copy.node_id().empty()) return false;
   const pb::Service& service = *item.writers.begin()->second;
   const Policy policy = PolicyOf(service.spec());
-  return !policy.dump.empty() && policy.enabled.value_or(!volumes::IsDisposable(service.spec())) &&
+  return !policy.dump.empty() &&
+         policy.enabled.value_or(!service_data::IsDisposable(service.spec())) &&
          service.spec().replicated().replicas() <= 1 && StackOf(service) == item.copy.stack();
 }
 
@@ -272,7 +275,7 @@ void ApplyPolicies(const Reader& store, const api::BackupSettings& settings, Wal
   std::vector<Policy> policies;
   item->disposable = true;
   for (const pb::ServiceSpec& spec : PolicySpecsOf(store, *item)) {
-    const bool disposable = volumes::IsDisposable(spec);
+    const bool disposable = service_data::IsDisposable(spec);
     item->disposable = item->disposable && disposable;
     Policy policy = PolicyOf(spec);
     if (policy.enabled.value_or(!disposable)) policies.push_back(std::move(policy));

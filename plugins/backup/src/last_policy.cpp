@@ -5,6 +5,7 @@
 #include "access/volume_owner.h"
 #include "coverage.h"
 #include "jobs/one_off.h"
+#include "service_data/labels.h"
 #include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 
@@ -15,7 +16,7 @@ api::LastBackupPolicy LabelsToKeep(const pb::Service& service) {
   api::LastBackupPolicy kept;
   for (const auto& [key, value] : service.spec().annotations().labels()) {
     if (key == "swarm.backup" || key == "swarm.backup.schedule" || key == "swarm.backup.keep" ||
-        (key == volumes::kPolicyLabel && value == volumes::kDisposable))
+        (key == service_data::kPolicyLabel && value == service_data::kDisposable))
       (*kept.mutable_labels())[key] = value;
   }
   return kept;

@@ -6,6 +6,7 @@
 #include "recovery.h"
 #include "save.h"
 #include "save_volumes.h"
+#include "service_data/labels.h"
 #include "swarmkit/v1/control.pb.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
@@ -152,7 +153,7 @@ pb::ServiceSpec CheckSpecOf(const pb::ServiceSpec& service, const Items& group,
   for (const auto* given : {&container.labels(), &service.annotations().labels()}) {
     if (given->contains("swarm.executor")) labels["swarm.executor"] = given->at("swarm.executor");
   }
-  labels[std::string(volumes::kPolicyLabel)] = volumes::kDisposable;
+  labels[std::string(service_data::kPolicyLabel)] = service_data::kDisposable;
   container.clear_labels();
   (*container.mutable_labels())["swarm.network-mode"] = "none";
   container.mutable_healthcheck()->Clear();

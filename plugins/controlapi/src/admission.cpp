@@ -1,6 +1,8 @@
 #include "admission.h"
 
+#include "admission/advisor.h"
 #include "admission/client.h"
+#include "admission/review.h"
 #include "errors.h"
 #include "privileges/grant.h"
 #include "swarm/plugin.h"
@@ -28,6 +30,8 @@ AdmissionProviders::AdmissionProviders(InstanceContext& context)
     providers_.push_back(static_cast<Admission*>(found));
     privileges_decided_ = privileges_decided_ || providers_.back()->DecidesPrivileges();
   }
+  for (void* found : context.FindAll(admission::Advisor::kRole))
+    advisors_.push_back(static_cast<const admission::Advisor*>(found));
   for (void* found : context.FindAll(KnownLabels::kRole)) {
     for (KnownLabel& label : static_cast<KnownLabels*>(found)->List()) {
       labels_.push_back(std::move(label));
@@ -38,6 +42,13 @@ AdmissionProviders::AdmissionProviders(InstanceContext& context)
 Status AdmissionProviders::Check(const ServiceRequest& request) const {
   for (Admission* provider : providers_) SWARM_RETURN_IF_ERROR(provider->Check(request));
   return privileges_decided_ ? Status::Ok() : RefusePrivileges(request);
+}
+
+void AdmissionProviders::AddWarnings(const pb::ServiceSpec& from, const pb::ServiceSpec& to,
+                                     const Reader& store, admission::Review& review) const {
+  for (const admission::Advisor* advisor : advisors_) {
+    for (std::string& text : advisor->Warnings(from, to, store)) review.Warn(std::move(text));
+  }
 }
 
 }  // namespace swarm::controlapi

@@ -9,8 +9,10 @@
 namespace swarm {
 class InstanceContext;
 namespace admission {
+class Advisor;
 class Client;
-}
+class Review;
+}  // namespace admission
 }  // namespace swarm
 
 namespace swarm::controlapi {
@@ -24,6 +26,10 @@ class AdmissionProviders {
 
   // Returns the first refusal, or OK.
   Status Check(const ServiceRequest& request) const;
+  // Adds the plugins' warnings about an accepted change to `review`. `from` is empty for a new
+  // service.
+  void AddWarnings(const pb::ServiceSpec& from, const pb::ServiceSpec& to, const Reader& store,
+                   admission::Review& review) const;
   // Returns the client for the admission servers, or null if no plugin provides one.
   admission::Client* client() const { return client_; }
   // The labels that plugins read.
@@ -32,6 +38,7 @@ class AdmissionProviders {
  private:
   std::vector<KnownLabel> labels_;
   std::vector<Admission*> providers_;
+  std::vector<const admission::Advisor*> advisors_;
   admission::Client* client_ = nullptr;
   // Whether a provider decides about privileged tasks, devices and GPUs.
   bool privileges_decided_ = false;

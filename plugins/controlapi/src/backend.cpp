@@ -15,7 +15,8 @@ bool LeadsAlone(const Consensus& consensus) {
 
 Backend::Backend(Store& store, Consensus* consensus, Runtime& runtime, std::string node_id,
                  Outside* outside, Askers* askers, AdmissionProviders gatekeepers,
-                 std::string docker_plugins, std::shared_ptr<task_counts::Monitor> monitor)
+                 std::string docker_plugins, std::shared_ptr<task_counts::Monitor> monitor,
+                 const service_data::Catalog& data)
     : store_(store),
       consensus_(consensus),
       askers_(askers),
@@ -25,6 +26,7 @@ Backend::Backend(Store& store, Consensus* consensus, Runtime& runtime, std::stri
       gatekeepers_(std::move(gatekeepers)),
       docker_plugins_(std::move(docker_plugins)),
       monitor_(monitor ? std::move(monitor) : task_counts::MakeMonitor(store, runtime)),
+      data_(data),
       task_lists_(std::make_unique<TaskLists>(runtime)),
       random_(runtime.NewRandom()) {}
 

@@ -12,6 +12,7 @@
 #include "gate.h"
 #include "outside.h"
 #include "request_limits.h"
+#include "service_data/catalog.h"
 #include "swarm/consensus.h"
 #include "swarm/ids.h"
 #include "swarm/rpc.h"
@@ -30,7 +31,8 @@ class Backend {
   // makes one.
   Backend(Store& store, Consensus* consensus, Runtime& runtime, std::string node_id,
           Outside* outside = nullptr, Askers* askers = nullptr, AdmissionProviders gatekeepers = {},
-          std::string docker_plugins = "", std::shared_ptr<task_counts::Monitor> monitor = nullptr);
+          std::string docker_plugins = "", std::shared_ptr<task_counts::Monitor> monitor = nullptr,
+          const service_data::Catalog& data = service_data::EmptyCatalog());
 
   Store& store() const { return store_; }
   // Null when nobody provides it.
@@ -42,6 +44,7 @@ class Backend {
   const std::string& docker_plugins() const { return docker_plugins_; }
   const AdmissionProviders& gatekeepers() const { return gatekeepers_; }
   task_counts::Monitor& monitor() const { return *monitor_; }
+  const service_data::Catalog& data() const { return data_; }
   TaskLists& task_lists() const { return *task_lists_; }
   // Calls `done` with OK once the store is sure to be at least as new as any answer that a client
   // got before this call, or with an error when another manager leads or may lead. Calls it within
@@ -65,6 +68,7 @@ class Backend {
   const AdmissionProviders gatekeepers_;
   const std::string docker_plugins_;
   const std::shared_ptr<task_counts::Monitor> monitor_;
+  const service_data::Catalog& data_;
   const std::unique_ptr<TaskLists> task_lists_;
   std::mutex random_mutex_;
   std::unique_ptr<Random> random_;  // guarded by random_mutex_

@@ -20,7 +20,7 @@ Result<std::unique_ptr<ControlApi>> ControlApi::Create(InstanceContext& context)
   auto backend = std::make_shared<Backend>(
       *store, consensus, context.runtime(), context.node().node_id, outside.get(), askers.get(),
       AdmissionProviders(context), context.settings().GetString(secret_driver::kFolderSetting.key),
-      task_counts::FindMonitor(context, *store));
+      task_counts::FindMonitor(context, *store), service_data::FindCatalog(context));
   return std::make_unique<ControlApi>(context.router(), std::move(backend), std::move(outside),
                                       std::move(askers));
 }

@@ -4,12 +4,9 @@
 
 #include "access/checks.h"
 #include "answer.h"
-#include "domains/protection.h"
 #include "jobs/scheduled.h"
-#include "mesh/ports.h"
 #include "messages.h"
 #include "planned_writes.h"
-#include "protection_warnings.h"
 #include "registry/login.h"
 #include "reviewed_write.h"
 #include "service/version.h"
@@ -70,12 +67,7 @@ Status RollBack(const Backend& backend, pb::Service* service) {
   if (!service->has_previous_spec()) {
     return Precondition("service " + service->id() + " does not have a previous spec");
   }
-  service->mutable_spec()->Swap(service->mutable_previous_spec());
-  const bool had_version = service->has_spec_version();
-  const bool had_previous = service->has_previous_spec_version();
-  service->mutable_spec_version()->Swap(service->mutable_previous_spec_version());
-  if (!had_version) service->clear_previous_spec_version();
-  if (!had_previous) service->clear_spec_version();
+  services::SwapVersions(service);
   auto* update = service->mutable_update_status();
   update->Clear();
   update->set_state(pb::UpdateStatus::ROLLBACK_STARTED);
@@ -110,11 +102,6 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   SWARM_RETURN_IF_ERROR(CheckChange(stored->spec(), request.spec(), tx));
   auto service = std::make_shared<pb::Service>(*stored);
   *service->mutable_meta()->mutable_version() = request.service_version();
-  // If an earlier release has chosen the ports, a next leader could not tell what was open before.
-  if (!mesh::MeshPortsOf(stored->endpoint()).empty() &&
-      !domains::ProtectionOfPorts(stored->endpoint()))
-    domains::SetProtectionOfPorts(domains::ProtectionOf(stored->spec()),
-                                  service->mutable_endpoint());
   if (request.rollback() == Request::PREVIOUS) {
     SWARM_RETURN_IF_ERROR(RollBack(backend, service.get()));
   } else {
@@ -131,7 +118,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
       backend.gatekeepers().Check({service->spec(), &stored->spec(), caller, &tx}));
   const char* operation = request.rollback() == Request::PREVIOUS ? "rollback" : "update";
   SWARM_RETURN_IF_ERROR(review.Check(operation, service->spec(), &stored->spec(), tx));
-  WarnOfLostProtection(stored->spec(), service->spec(), tx, review);
+  backend.gatekeepers().AddWarnings(stored->spec(), service->spec(), tx, review);
   return Update(tx, std::move(service));
 }
 

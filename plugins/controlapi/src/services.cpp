@@ -11,7 +11,6 @@
 #include "filters.h"
 #include "jobs/scheduled.h"
 #include "planned_writes.h"
-#include "protection_warnings.h"
 #include "registrar.h"
 #include "reviewed_write.h"
 #include "service/defaults.h"
@@ -50,10 +49,11 @@ std::shared_ptr<pb::Service> NewService(const Backend& backend, const std::strin
   return service;
 }
 
-Result<ServicePtr> CreateNew(const pb::ServiceSpec& spec, std::shared_ptr<pb::Service> service,
-                             admission::Review& review, Transaction& tx) {
+Result<ServicePtr> CreateNew(const Backend& backend, const pb::ServiceSpec& spec,
+                             std::shared_ptr<pb::Service> service, admission::Review& review,
+                             Transaction& tx) {
   SWARM_RETURN_IF_ERROR(review.Check("create", spec, nullptr, tx));
-  WarnOfLostProtection({}, spec, tx, review);
+  backend.gatekeepers().AddWarnings({}, spec, tx, review);
   SWARM_RETURN_IF_ERROR(CheckReferencesExist(spec, tx));
   auto created = Create(tx, std::move(service));
   if (!store_errors::Is(created.status(), store_errors::kNameConflict)) return created;
@@ -76,7 +76,7 @@ void AttemptCreation(Call call, std::shared_ptr<const pb::CreateServiceRequest> 
       [backend, request, review, id = std::move(id),
        prepared = std::move(prepared)](Transaction& tx) mutable {
         auto service = prepared ? std::move(prepared) : NewService(*backend, id, request->spec());
-        return CreateNew(request->spec(), std::move(service), *review, tx);
+        return CreateNew(*backend, request->spec(), std::move(service), *review, tx);
       },
       [](ServicePtr service) {
         return AnswerWith<pb::CreateServiceResponse, pb::Service>(
@@ -158,7 +158,8 @@ Result<Payload> ListLabels(const Backend& backend, const swarmd::v1::ListLabelsR
 Status Try(const Trial& trial, const pb::CreateServiceRequest& request) {
   SWARM_RETURN_IF_ERROR(CheckNew(trial.backend, request, trial.caller, trial.tx));
   const pb::ServiceSpec& spec = request.spec();
-  return CreateNew(spec, NewService(trial.backend, trial.id, spec), trial.review, trial.tx)
+  return CreateNew(trial.backend, spec, NewService(trial.backend, trial.id, spec), trial.review,
+                   trial.tx)
       .status();
 }
 

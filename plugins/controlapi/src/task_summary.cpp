@@ -86,11 +86,12 @@ class TaskSample {
   std::size_t bytes_ = 0;
 };
 
-void SetVerdict(const task_counts::Verdict& verdict, const Tally& tally, const View& view,
+void SetVerdict(const task_counts::Verdict& verdict, const Tally& tally,
+                const service_data::Catalog& data, const View& view,
                 swarmd::v1::ServiceVerdict* out) {
   out->set_state(task_counts::StateName(verdict.state));
   out->set_reason(verdict.reason);
-  out->set_warning(task_counts::SpreadWarning(verdict, tally, view));
+  out->set_warning(task_counts::SpreadWarning(verdict, tally, data, view));
   if (verdict.task) out->set_task_id(verdict.task->id);
   out->set_wanted(verdict.counts.wanted);
   out->set_completed(verdict.counts.completed);
@@ -129,7 +130,7 @@ std::set<std::string> ServicesAskedFor(const swarmd::v1::GetTaskSummaryRequest& 
 }
 
 Summary Summarise(const swarmd::v1::GetTaskSummaryRequest& request, const Tally& tally,
-                  const View& view, WallTime now) {
+                  const service_data::Catalog& data, const View& view, WallTime now) {
   Summary out;
   for (const std::string& id : ServicesAskedFor(request, tally, view)) {
     const auto service = view.Get<pb::Service>(id);
@@ -139,7 +140,7 @@ Summary Summarise(const swarmd::v1::GetTaskSummaryRequest& request, const Tally&
     row->set_service_id(id);
     SetCounts(service.get(), tally, row);
     if (judged)
-      SetVerdict(task_counts::Judge(service, tally, view, now), tally, view,
+      SetVerdict(task_counts::Judge(service, tally, view, now), tally, data, view,
                  row->mutable_verdict());
   }
   if (request.nodes()) {
@@ -163,9 +164,9 @@ void GetTaskSummary(const Backend& backend,
                     std::shared_ptr<const swarmd::v1::GetTaskSummaryRequest> request,
                     UnaryReply reply) {
   backend.monitor().WhenCounted(
-      [request = std::move(request), reply = std::move(reply)](
+      [&data = backend.data(), request = std::move(request), reply = std::move(reply)](
           const task_counts::Tally& tally, const View& view, WallTime now) mutable {
-        reply(Payload::Of(Summarise(*request, tally, view, now)));
+        reply(Payload::Of(Summarise(*request, tally, data, view, now)));
       });
 }
 

@@ -16,6 +16,7 @@
 #include "project_node.h"
 #include "reasons/reasons.h"
 #include "second_writers.h"
+#include "service_data/labels.h"
 #include "volumes/labels.h"
 #include "volumes/task_mounts.h"
 
@@ -309,7 +310,7 @@ class DataPlanner {
 
   void AddSharing(const ServicePtr& service, const VolumeMount& mount) {
     const Copies copies = RankedCopies(store_, mount.name);
-    std::string machine = LabelOf(service->spec().annotations(), volumes::kMachineLabel);
+    std::string machine = LabelOf(service->spec().annotations(), service_data::kMachineLabel);
     if (machine.empty()) machine = LabelOf(service->spec().annotations(), project::kNodeLabel);
     if (HasLoopbackPort(*service) && !machine.empty() && copies.size() == 1 &&
         copies[0].hostname() != machine)

@@ -8,6 +8,7 @@
 #include "claims.h"
 #include "files.h"
 #include "second_writers.h"
+#include "service_data/labels.h"
 #include "volumes/task_mounts.h"
 #include "volumes/ties.h"
 
@@ -24,7 +25,7 @@ std::string ParentOf(const std::string& path) { return path.substr(0, path.rfind
 
 bool MayHarmByWriting(const pb::Service& service) {
   return !IsJob(service) && !IsDisposable(service) &&
-         !volumes::HasPolicy(service.spec().annotations(), volumes::kShared);
+         !service_data::HasPolicy(service.spec().annotations(), service_data::kShared);
 }
 
 bool HasOneWriter(const Reader& store, const pb::Service& service, const std::string& name) {

@@ -9,6 +9,7 @@
 #include "placement.h"
 #include "reasons/reasons.h"
 #include "reports.h"
+#include "service_data/labels.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
@@ -148,7 +149,8 @@ class ServiceNotices {
   }
 
   void AddUnknownMachine() {
-    const std::string machine = LabelOf(service_->spec().annotations(), volumes::kMachineLabel);
+    const std::string machine =
+        LabelOf(service_->spec().annotations(), service_data::kMachineLabel);
     if (machine.empty() || !store_.Find<pb::Node>(By::Name(machine))->empty()) return;
     Add(VolumeNotice::UNKNOWN_NODE,
         "its label swarm.machine has no effect, because no node has the hostname " + machine +

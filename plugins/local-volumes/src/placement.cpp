@@ -17,6 +17,7 @@
 #include "project_node.h"
 #include "reasons/reasons.h"
 #include "second_writers.h"
+#include "service_data/labels.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
@@ -500,8 +501,9 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   };
   if (own.empty() && !HasVolumeMounts(*task.spec)) {
     // Return early, because most tasks of a large cluster have neither data nor a preferred node.
-    const bool has_node = IsInProject(*service) || HasLoopbackPort(*service) ||
-                          !LabelOf(service->spec().annotations(), volumes::kMachineLabel).empty();
+    const bool has_node =
+        IsInProject(*service) || HasLoopbackPort(*service) ||
+        !LabelOf(service->spec().annotations(), service_data::kMachineLabel).empty();
     return has_node ? with_project({}, {}) : Affinity();
   }
   const auto mounts = MountsOf(task, store.Get<pb::Node>(task.node_id).get());

@@ -17,6 +17,7 @@
 #include "privileges/labels.h"
 #include "project/labels.h"
 #include "service/validation.h"
+#include "service_data/labels.h"
 #include "swarm/times.h"
 #include "volumes/labels.h"
 #include "volumes/ties.h"
@@ -119,7 +120,7 @@ class Project {
     const auto record = kProjectNodes.Get(store_, stack_);
     const NodePtr former = record ? store_.Get<pb::Node>(record->value()) : CommonNode();
     if (NodePtr node = NodeWithData(former)) return node;
-    if (NodePtr node = FirstNodeInLabel(volumes::kMachineLabel)) return node;
+    if (NodePtr node = FirstNodeInLabel(service_data::kMachineLabel)) return node;
     // A project with folders does not follow a network's node here. Only asking the nodes (probing)
     // reveals which node has a folder, so ChooseNode decides for such a project.
     const bool has_folders = std::ranges::any_of(services_, [](const ServicePtr& service) {
@@ -303,7 +304,7 @@ bool IsInProject(const pb::Service& service) {
   const pb::ServiceSpec& spec = service.spec();
   const bool is_labelled =
       project::HasNodeLabel(spec) ||
-      (spec.annotations().labels().contains(std::string(volumes::kMachineLabel)) &&
+      (spec.annotations().labels().contains(std::string(service_data::kMachineLabel)) &&
        spec.task().placement().constraints().empty());
   return is_labelled && !IsPerNode(service) && spec.replicated().replicas() <= 1 &&
          spec.replicated_job().max_concurrent() <= 1 &&
@@ -324,7 +325,7 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
   // 127.0.0.1.
   const bool has_project_label = project::HasNodeLabel(service->spec());
   const bool has_port = HasLoopbackPort(*service);
-  NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
+  NodePtr node = NodeInLabel(store, *service, service_data::kMachineLabel);
   const bool is_named = node && (has_project_label || has_port || !follows);
   bool fits = true;
   if (follows && !is_named) {
@@ -365,7 +366,7 @@ Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reade
   Affinity out{{task.node_id}};
   if (store.Count(Table::kNode) == 1) return out;
   const Project project = Project::Of(store, service, cache);
-  NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
+  NodePtr node = NodeInLabel(store, *service, service_data::kMachineLabel);
   if (!node) node = project.Node(*service, cache, &out.pending);
   if (node && node->id() != task.node_id && IsReady(store, *node) &&
       project.WhyUnfit(*node).empty() && Allows(*task.spec, *node) &&

@@ -10,10 +10,12 @@
 #include "jobs/one_off.h"
 #include "kit/caller.h"
 #include "reasons/reasons.h"
+#include "service_data/labels.h"
 #include "slots/handover.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
 #include "volumes/expectation.h"
+#include "volumes/labels.h"
 #include "volumes/ties.h"
 
 namespace swarm::local_volumes {
@@ -24,8 +26,8 @@ const pb::ContainerSpec& ContainerOf(const ServicePtr& service) {
 }
 
 bool MayShare(const Overlap& overlap) {
-  return volumes::HasPolicy(overlap.service->spec().annotations(), volumes::kShared) ||
-         volumes::HasPolicy(overlap.other->spec().annotations(), volumes::kShared);
+  return service_data::HasPolicy(overlap.service->spec().annotations(), service_data::kShared) ||
+         service_data::HasPolicy(overlap.other->spec().annotations(), service_data::kShared);
 }
 
 // Returns whether the service already wrote some of this data before the stricter rule against
@@ -396,7 +398,8 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
 
 void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& task,
                           const std::vector<VolumeMount>& mounts, constraint::Affinity* affinity) {
-  if (!task.node_id.empty() || volumes::HasPolicy(*task.service_annotations, volumes::kShared))
+  if (!task.node_id.empty() ||
+      service_data::HasPolicy(*task.service_annotations, service_data::kShared))
     return;
   for (const VolumeMount& mount : mounts) {
     if (!mount.writable || !IsOnShare(ties, mount)) continue;

@@ -10,6 +10,7 @@
 #include "kit/caller.h"
 #include "project/labels.h"
 #include "service/releases.h"
+#include "service_data/labels.h"
 #include "slots/handover.h"
 #include "template/expand.h"
 #include "text/utf8.h"
@@ -165,11 +166,13 @@ Task ExampleTask(const ServicePtr& service, std::uint64_t slot) {
 }
 
 Status CheckLabels(const pb::ServiceSpec& spec) {
-  automation::Labels labels(spec, volumes::kPolicyLabel);
-  (void)labels.Choice("", {volumes::kDisposable, volumes::kExclusive, volumes::kShared});
+  automation::Labels labels(spec, service_data::kPolicyLabel);
+  (void)labels.Choice("",
+                      {service_data::kDisposable, service_data::kExclusive, service_data::kShared});
   (void)labels.Text("near");
   SWARM_RETURN_IF_ERROR(labels.Finish());
-  if (!spec.task().container().labels().contains(std::string(volumes::kPolicyLabel))) return {};
+  if (!spec.task().container().labels().contains(std::string(service_data::kPolicyLabel)))
+    return {};
   return {Code::kInvalidArgument,
           "swarm.volumes has no effect as a label of containers\nhint: make it a label of the "
           "service: --label, or deploy.labels in a Compose file; in an update, --label-add"};
@@ -179,7 +182,7 @@ Status CheckMountCount(const pb::ServiceSpec& spec) {
   const auto count = std::ranges::count_if(spec.task().container().mounts(), [](const auto& mount) {
     return IsVolumeMount(mount) && (mount.type() == pb::Mount::VOLUME || !mount.readonly());
   });
-  if (count <= kMaxMounts || volumes::IsDisposable(spec)) return Status::Ok();
+  if (count <= kMaxMounts || service_data::IsDisposable(spec)) return Status::Ok();
   return {Code::kInvalidArgument,
           "service " + spec.annotations().name() + " mounts more than " +
               std::to_string(kMaxMounts) +
@@ -193,10 +196,10 @@ std::string LabelOf(const pb::Annotations& annotations, std::string_view key) {
   return found == annotations.labels().end() ? "" : found->second;
 }
 
-bool IsDisposable(const pb::Service& service) { return volumes::IsDisposable(service.spec()); }
+bool IsDisposable(const pb::Service& service) { return service_data::IsDisposable(service.spec()); }
 
 bool IsExclusive(const pb::Service& service) {
-  return volumes::HasPolicy(service.spec().annotations(), volumes::kExclusive);
+  return service_data::HasPolicy(service.spec().annotations(), service_data::kExclusive);
 }
 
 std::string StackOf(const pb::Service& service) {
@@ -265,7 +268,7 @@ NodeUsers::NodeUsers(const Reader& store, const std::string& node_id) {
     by_slot_[{task->service_id, task->slot}].push_back(task);
     for (const auto& mount : MountsOf(*task, node.get())) {
       by_name_[mount.name].push_back(task);
-      if (volumes::HasPolicy(*task->service_annotations, volumes::kDisposable)) continue;
+      if (service_data::HasPolicy(*task->service_annotations, service_data::kDisposable)) continue;
       if (mount.folder && mount.binds_to_node) folders_.insert(mount.name);
       if (mount.needs_content && task->slot != 0) read_paths_[mount.name] |= !mount.must_exist;
     }
@@ -318,7 +321,7 @@ ServiceUsers ServiceUsers::OfKeptVersions(const Reader& store) {
   std::vector<ServicePtr> versions;
   const auto add = [&](const pb::ServiceSpec& spec) {
     const ServicePtr stored = FindService(store, spec.annotations().name());
-    if (!volumes::IsDisposable(spec))
+    if (!service_data::IsDisposable(spec))
       versions.push_back(ServiceWith(spec, stored ? stored->id() : ""));
   };
   services::ForEachKeptSpec(store, add);
@@ -403,7 +406,7 @@ Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now, pb::
     automation::KeepHostname(*task, tx, next.get());
     if (IsGlobal(*service)) next->node_id = task->node_id;
     auto extras = std::make_shared<TaskExtras>(next->extras ? *next->extras : TaskExtras());
-    (*extras->annotations.mutable_labels())[std::string(volumes::kPolicyLabel)] = kRequired;
+    (*extras->annotations.mutable_labels())[std::string(service_data::kPolicyLabel)] = kRequired;
     next->extras = std::move(extras);
     SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(next)));
   }
@@ -411,7 +414,7 @@ Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now, pb::
 }
 
 bool ReplacesStoppedTask(const Task& task) {
-  return task.extras && LabelOf(task.extras->annotations, volumes::kPolicyLabel) == kRequired;
+  return task.extras && LabelOf(task.extras->annotations, service_data::kPolicyLabel) == kRequired;
 }
 
 }  // namespace swarm::local_volumes

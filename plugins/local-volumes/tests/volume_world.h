@@ -14,6 +14,7 @@
 #include "plans.h"
 #include "reports.h"
 #include "users.h"
+#include "volume_catalog.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_local_volumes, swarm_plugin_allocator,
     swarm_plugin_scheduler, swarm_plugin_orchestrator;
@@ -67,6 +68,7 @@ class LocalVolumesTest : public testing::Test {
     for (const char* id : {"n1", "n2", "n3"}) AddNode(id, id);
     affinity_ = *swarm_plugin_local_volumes.units[1].create(world_.context());
     world_.context().roles[constraint::PlacementAffinity::kRole] = {affinity_->role()};
+    world_.context().roles[service_data::Catalog::kRole] = {catalog_.role()};
     world_.Start(swarm_plugin_allocator);
     world_.Start(swarm_plugin_scheduler);
     world_.Start(swarm_plugin_orchestrator);
@@ -190,6 +192,7 @@ class LocalVolumesTest : public testing::Test {
   }
 
   std::unique_ptr<Instance> affinity_;
+  VolumeCatalog catalog_;
   fakes::World world_;
   Plan plan_;
   bool may_have_rebooted_ = false;

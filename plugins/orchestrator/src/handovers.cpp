@@ -7,8 +7,8 @@
 
 #include "defaults/defaults.h"
 #include "slots/handover.h"
+#include "slots/overlap.h"
 #include "succession.h"
-#include "volumes/ties.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -62,12 +62,12 @@ bool ServesElsewhere(const std::string& service_id, const Reader& reader) {
 bool MovesFirst(const pb::Service& service, const Task& next, const Task& old,
                 const Reader& reader) {
   const bool is_up_to_date = IsUpToDate(service, old, reader);
-  if (is_up_to_date && volumes::MovesWithoutGap(service.spec())) return true;
+  if (is_up_to_date && slots::MovesWithoutGap(service.spec())) return true;
   // During a paused update, the successor keeps the earlier version.
   const bool only_moves = is_up_to_date || next.spec_version == old.spec_version;
   return only_moves && next.status.state >= pb::ASSIGNED &&
          defaults::WaitsForSuccessors(defaults::DefaultsOf(reader)) &&
-         volumes::KeepsLastReplica(service.spec(), *old.spec) &&
+         slots::KeepsLastReplica(service.spec(), *old.spec) &&
          !ServesElsewhere(service.id(), reader);
 }
 

@@ -35,21 +35,22 @@ RetiredTasks RetiredTasksOf(const View& view, const Task& next, Mode mode) {
 
 }  // namespace
 
-Orchestrator::Orchestrator(ComponentContext& context, audit::Author author)
+Orchestrator::Orchestrator(ComponentContext& context, audit::Author author,
+                           const service_data::Catalog& data)
     : ScanningLogic(context.loop()),
       context_(context),
       queue_(context),
-      writes_(context),
+      writes_(context, data),
       restarts_(
           context, parts_, queue_, writes_,
           [this](const std::string& service_id, const std::string& task_id) {
             QueueRestart(service_id, task_id);
           },
           [this](const std::string& service_id) { QueueReconcileAfterEvents(service_id); }),
-      updates_(UpdateTools{context, parts_, restarts_, queue_, writes_,
+      updates_(UpdateTools{context, parts_, restarts_, queue_, writes_, data,
                            [this](const std::string& service_id) { QueueReconcile(service_id); },
                            std::move(author)}),
-      tools_{context, parts_, queue_, restarts_, updates_, writes_, nullptr},
+      tools_{context, parts_, queue_, restarts_, updates_, writes_, data, nullptr},
       replicated_(tools_),
       global_(tools_),
       jobs_(tools_),

@@ -17,6 +17,7 @@
 #include "jobs.h"
 #include "reaper.h"
 #include "replicated.h"
+#include "service_data/catalog.h"
 #include "standbys.h"
 #include "swarm/component.h"
 #include "task_writes.h"
@@ -27,7 +28,8 @@ namespace swarm::orchestrator {
 // Threading: [loop].
 class Orchestrator final : public base::ScanningLogic {
  public:
-  explicit Orchestrator(ComponentContext& context, audit::Author author = {});
+  explicit Orchestrator(ComponentContext& context, audit::Author author = {},
+                        const service_data::Catalog& data = service_data::EmptyCatalog());
 
   RestartSupervisor& restarts() { return restarts_; }
 

@@ -11,7 +11,6 @@
 #include "slots/standbys.h"
 #include "succession.h"
 #include "swarm/times.h"
-#include "volumes/stored_copies.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -154,7 +153,7 @@ bool StandbyRules::HasEligibleNode() {
     const constraint::Eligibility eligibility(service_, view_);
     // A service with stored data counts as having no eligible node, because only the scheduler
     // could tell whether another node has that data.
-    const bool is_tied = silence_reversible_ && volumes::HasStoredData(view_, service_.spec());
+    const bool is_tied = silence_reversible_ && tools_.data.HasData(service_.spec(), view_);
     has_eligible_node_ = !is_tied && AnyReadyNode(view_, [&eligibility](const pb::Node& node) {
       return node.spec().availability() == pb::NodeSpec::ACTIVE && eligibility.Allows(node) &&
              eligibility.CanRun(node);

@@ -7,7 +7,6 @@
 #include "defaults/defaults.h"
 #include "service/up_to_date.h"
 #include "slots/handover.h"
-#include "volumes/stored_copies.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -87,14 +86,15 @@ std::shared_ptr<Task> RestartOf(const Task& last, const SharedParts& current, st
   return task;
 }
 
-bool KeepsHostnames(const pb::ServiceSpec& spec, const Reader& reader) {
+bool KeepsHostnames(const pb::ServiceSpec& spec, const service_data::Catalog& data,
+                    const Reader& reader) {
   // Check the mounts too, because the store has no record of a volume on a network share.
   const auto is_data = [](const pb::Mount& mount) {
     return mount.type() == pb::Mount::VOLUME && !mount.readonly();
   };
   return RestartsTheSameTask(reader) &&
          (std::ranges::any_of(spec.task().container().mounts(), is_data) ||
-          volumes::HasStoredData(reader, spec));
+          data.HasData(spec, reader));
 }
 
 bool ServesUntil(const Task& old, const Task& next, const Reader& reader) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "service_data/catalog.h"
 #include "task_rules.h"
 
 namespace swarm::orchestrator {
@@ -19,7 +20,8 @@ std::shared_ptr<Task> RestartOf(const Task& last, const SharedParts& current, st
                                 const SlotKey& slot, bool held, TaskTime now, const Reader& reader);
 
 // Whether the slots of the service keep their hostnames through updates too.
-bool KeepsHostnames(const pb::ServiceSpec& spec, const Reader& reader);
+bool KeepsHostnames(const pb::ServiceSpec& spec, const service_data::Catalog& data,
+                    const Reader& reader);
 
 // Whether `old` may serve in its slot until `next`, a task of a later version, takes over. That
 // also holds while `old` is being restarted, because `next` may never be able to start.

@@ -24,9 +24,9 @@ bool SameVersion(const pb::Service& planned, const pb::Service& current) {
 }
 
 Status Create(Transaction& tx, const Op& op, const SharedParts& parts, const pb::Service& service,
-              TaskTime now) {
+              const service_data::Catalog& data, TaskTime now) {
   auto task = NewTask(parts, op.task_id, service.id(), op.slot, false, now);
-  if (!IsOfJob(*task) && KeepsHostnames(service.spec(), tx)) {
+  if (!IsOfJob(*task) && KeepsHostnames(service.spec(), data, tx)) {
     const std::string last = op.last ? slots::HostnameToInherit(*op.last) : "";
     slots::InheritHostname(last.empty() ? SavedHostname(tx, service.id(), op.slot.number) : last,
                            task.get());
@@ -34,24 +34,25 @@ Status Create(Transaction& tx, const Op& op, const SharedParts& parts, const pb:
   return tx.CreateTask(std::move(task));
 }
 
-Status Remove(Transaction& tx, const std::string& task_id, const pb::Service& service) {
+Status Remove(Transaction& tx, const std::string& task_id, const pb::Service& service,
+              const service_data::Catalog& data) {
   const TaskPtr task = tx.GetTask(task_id);
-  if (task && ModeOf(service) == Mode::kReplicated && KeepsHostnames(service.spec(), tx))
+  if (task && ModeOf(service) == Mode::kReplicated && KeepsHostnames(service.spec(), data, tx))
     SWARM_RETURN_IF_ERROR(SaveHostname(tx, *task));
   return RaiseDesired(tx, task_id, pb::REMOVE);
 }
 
 Status Apply(Transaction& tx, const Op& op, const SharedParts& parts, const pb::Service& service,
-             TaskTime now) {
+             const service_data::Catalog& data, TaskTime now) {
   switch (op.kind) {
     case Op::Kind::kCreate:
-      return Create(tx, op, parts, service, now);
+      return Create(tx, op, parts, service, data, now);
     case Op::Kind::kRestart:
       return tx.CreateTask(RestartOf(*op.last, parts, op.task_id, op.slot, false, now, tx));
     case Op::Kind::kShutdown:
       return RaiseDesired(tx, op.task_id, pb::SHUTDOWN);
     case Op::Kind::kRemove:
-      return Remove(tx, op.task_id, service);
+      return Remove(tx, op.task_id, service, data);
     case Op::Kind::kDelete: {
       const TaskPtr task = tx.GetTask(op.task_id);
       const bool on_node =
@@ -73,12 +74,12 @@ void TaskWrites::Add(Plan plan) {
   const auto progress = std::make_shared<Progress>(Progress{std::move(plan)});
   Batch(
       progress->plan.service->id(), progress->plan.ops.size(),
-      [progress, now = ToTaskTime(context_.Now())](Transaction& tx) -> Result<bool> {
+      [progress, &data = data_, now = ToTaskTime(context_.Now())](Transaction& tx) -> Result<bool> {
         const Plan& planned = progress->plan;
         const auto current = tx.Get<pb::Service>(planned.service->id());
         if (!current || !SameVersion(*planned.service, *current)) return false;
         SWARM_RETURN_IF_ERROR(
-            Apply(tx, planned.ops[progress->written], *planned.parts, *current, now));
+            Apply(tx, planned.ops[progress->written], *planned.parts, *current, data, now));
         return ++progress->written < planned.ops.size();
       },
       [this, progress](const Status& status) {

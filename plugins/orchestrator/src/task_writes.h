@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "service_data/catalog.h"
 #include "swarm/component.h"
 #include "task_rules.h"
 
@@ -43,7 +44,8 @@ class TaskWrites {
     Function<void(bool ok)> done;
   };
 
-  explicit TaskWrites(ComponentContext& context) : context_(context) {}
+  TaskWrites(ComponentContext& context, const service_data::Catalog& data)
+      : context_(context), data_(data) {}
   // Writes the changes in order, as far as the service keeps the version that was planned for, and
   // calls `done` with whether all is as planned. What fails for one service fails for no other.
   void Add(Plan plan);
@@ -64,6 +66,7 @@ class TaskWrites {
   void Write(std::deque<Part>& queue, Function<void()> then);
 
   ComponentContext& context_;
+  const service_data::Catalog& data_;
   // By the size of their services. They wait for the others that the same events lead to.
   std::deque<Part> small_;
   std::deque<Part> large_;

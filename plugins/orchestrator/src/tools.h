@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "restart_supervisor.h"
+#include "service_data/catalog.h"
 #include "service_queue.h"
 #include "swarm/component.h"
 #include "task_rules.h"
@@ -24,6 +25,7 @@ struct Tools {
   RestartSupervisor& restarts;
   UpdateSupervisor& updates;
   TaskWrites& writes;
+  const service_data::Catalog& data;
   ClusterPtr cluster;
   // The services that have been reported as beyond the limits.
   std::map<std::string, RaisedFault> over_limit{};

@@ -354,7 +354,7 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
   // Left by an updater of an earlier leader that was waiting for it.
   const bool on_its_way = existing && ServingState(*existing) < pb::RUNNING;
   active->create = !existing;
-  if (active->create && KeepsHostnames(service_->spec(), view))
+  if (active->create && KeepsHostnames(service_->spec(), tools_.data, view))
     active->hostname = HostnameIn(live.empty() ? slot : live);
   active->await = active->create || on_its_way;
   active->start_first = start_first && active->await;

@@ -16,6 +16,7 @@
 
 #include "audit/author.h"
 #include "restart_supervisor.h"
+#include "service_data/catalog.h"
 #include "service_queue.h"
 #include "swarm/component.h"
 #include "task_rules.h"
@@ -38,6 +39,7 @@ struct UpdateTools {
   RestartSupervisor& restarts;
   ServiceQueue& queue;
   TaskWrites& writes;
+  const service_data::Catalog& data;
   std::function<void(const std::string& service_id)> reconcile;
   audit::Author author;
 };

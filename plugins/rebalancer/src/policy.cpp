@@ -6,8 +6,8 @@
 #include "automation/labels.h"
 #include "automation/update_state.h"
 #include "base/task_times.h"
+#include "slots/overlap.h"
 #include "slots/standbys.h"
-#include "volumes/ties.h"
 
 namespace swarm::rebalancer {
 namespace {
@@ -63,7 +63,7 @@ Pace PaceOf(const pb::ServiceSpec& spec) {
     if (update.has_monitor()) monitor = ToDuration(update.monitor());
     monitor = std::max(monitor, ToDuration(update.delay()));
   }
-  pace.start_first = pace.start_first || volumes::MovesWithoutGap(spec);
+  pace.start_first = pace.start_first || slots::MovesWithoutGap(spec);
   pace.watch = monitor;
   pace.stop = base::StopTimeoutOf(spec.task());
   return pace;

@@ -9,12 +9,11 @@
 #include "jobs/scheduled.h"
 #include "rollout/migrations.h"
 #include "service/server.h"
+#include "service_data/labels.h"
 #include "slots/standbys.h"
 #include "stack_state.h"
 #include "swarm/times.h"
 #include "task_counts/tally.h"
-#include "volumes/labels.h"
-#include "volumes/stored_copies.h"
 
 namespace swarm::releases {
 namespace {
@@ -50,35 +49,27 @@ bool IsRecordedVolume(const pb::Mount& mount) {
 // Returns whether the step starts its service on a new volume in place of earlier data. A volume at
 // an additional path, such as one for logs, replaces nothing. `stored` is null for a new service.
 bool StartsEmpty(const api::ReleasePlan::Step& step, const pb::Service* stored,
-                 const Reader& store) {
+                 const service_data::Catalog& data, const Reader& store) {
   const pb::ServiceSpec& spec = step.spec();
   const auto is_stopped = [](const pb::ServiceSpec& one) {
     return one.has_replicated() && one.replicated().replicas() == 0;
   };
-  const auto policy = spec.annotations().labels().find(std::string(volumes::kPolicyLabel));
-  if (!rollout::ChangesService(step) || is_stopped(spec) ||
-      (policy != spec.annotations().labels().end() && policy->second == volumes::kDisposable))
+  if (!rollout::ChangesService(step) || is_stopped(spec) || service_data::IsDisposable(spec))
     return false;
   return std::ranges::any_of(spec.task().container().mounts(), [&](const pb::Mount& mount) {
-    const auto is_data = [](const api::LocalVolume& copy) {
-      return copy.state() != api::LocalVolume::SET_ASIDE;
-    };
-    if (!IsRecordedVolume(mount) ||
-        std::ranges::any_of(volumes::StoredCopies(store, mount.source()), is_data))
-      return false;
+    if (!IsRecordedVolume(mount) || data.HasVolume(mount.source(), store)) return false;
     if (stored == nullptr) return true;
     const auto& before = stored->spec().task().container().mounts();
     const auto old = std::ranges::find(before, mount.target(), &pb::Mount::target);
     if (old != before.end()) return old->source() != mount.source() || is_stopped(stored->spec());
-    return std::ranges::any_of(
-        volumes::StoredCopies(store, NameOf(step), volumes::kCopyUserIndex),
-        [&mount](const auto& copy) { return copy.volume().slot().target() == mount.target(); });
+    return data.HasAnonymousVolume(NameOf(step), mount.target(), store);
   });
 }
 
 // Repeats the migrations whose data starts empty, or was restored after a rollback. A rollback
 // alone repeats none, because most migrations must not run twice on the same data.
-void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::ReleasePlan* plan,
+void RedoUndoneMigrations(const Recorder& recorder, const service_data::Catalog& data,
+                          const Reader& store, api::ReleasePlan* plan,
                           std::vector<std::string>* warnings) {
   if (std::ranges::none_of(plan->steps(), jobs::RunsOnce, &api::ReleasePlan::Step::spec)) return;
   const rollout::MigrationNeeds needs = rollout::DirectNeedsOf(*plan);
@@ -87,7 +78,7 @@ void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::Re
   for (const api::ReleasePlan::Step& step : plan->steps()) {
     const auto stored = recorder.services().find(NameOf(step));
     if (StartsEmpty(step, stored == recorder.services().end() ? nullptr : stored->second.get(),
-                    store))
+                    data, store))
       emptied.insert(NameOf(step));
   }
   const auto is_emptied = [&emptied](const std::string& name) { return emptied.contains(name); };
@@ -105,7 +96,7 @@ void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::Re
     if (rollback == nullptr) continue;
     const WallTime ran_at = ToWallTime(job->second->job_status().last_execution());
     const auto is_restored = [&](const std::string& service) {
-      return volumes::WasRefilledSince(store, service, ran_at);
+      return data.WasReplacedSince(service, ran_at, store);
     };
     if (std::ranges::any_of(rollout::WithNeeds({name}, needs), is_restored)) {
       step.set_action(api::ReleasePlan::REDO);
@@ -158,10 +149,11 @@ bool EndsTasksOf(const pb::Service& service, const api::ReleasePlan& plan) {
 
 }  // namespace
 
-std::vector<std::string> ApplyMigrationRules(const Recorder& recorder, const Reader& store,
+std::vector<std::string> ApplyMigrationRules(const Recorder& recorder,
+                                             const service_data::Catalog& data, const Reader& store,
                                              api::ReleasePlan* plan) {
   std::vector<std::string> warnings;
-  RedoUndoneMigrations(recorder, store, plan, &warnings);
+  RedoUndoneMigrations(recorder, data, store, plan, &warnings);
   std::vector<const pb::Service*> stored;
   for (const auto& [name, service] : recorder.services()) {
     stored.push_back(service.get());

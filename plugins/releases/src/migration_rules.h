@@ -7,12 +7,14 @@
 #include <vector>
 
 #include "recorder.h"
+#include "service_data/catalog.h"
 
 namespace swarm::releases {
 
 // Adjusts the plan so that it leaves running migrations alone, and repeats migrations whose work
 // was lost. Returns warnings. Call this before the plan's release begins.
-std::vector<std::string> ApplyMigrationRules(const Recorder& recorder, const Reader& store,
+std::vector<std::string> ApplyMigrationRules(const Recorder& recorder,
+                                             const service_data::Catalog& data, const Reader& store,
                                              api::ReleasePlan* plan);
 
 // Returns a warning for each of the plan's services that may be a migration and is still running.

@@ -164,7 +164,8 @@ void Rollouts::Start(Entry& entry, api::StoredRollout record) {
   const api::ApplyReleaseRequest& request = record.request();
   Recorder& recorder = parts_.recorder_of(request.stack());
   api::ReleasePlan& plan = *record.mutable_request()->mutable_plan();
-  const std::vector<std::string> warnings = ApplyMigrationRules(recorder, *context_.Read(), &plan);
+  const std::vector<std::string> warnings =
+      ApplyMigrationRules(recorder, data_, *context_.Read(), &plan);
   api::BeginReleaseRequest begin;
   begin.set_client(request.client());
   begin.set_target(request.target());

@@ -39,7 +39,9 @@ Reconciled AgainAtOnce() { return Reconciled::AgainAfter(Duration::zero()); }
 }  // namespace
 
 Rollouts::Rollouts(ComponentContext& context, Parts parts)
-    : context_(context), parts_(std::move(parts)) {
+    : context_(context),
+      data_(service_data::FindCatalog(context.host())),
+      parts_(std::move(parts)) {
   if (Gateway* gateway = FindGateway(context.host())) local_channel_ = gateway->OpenChannel();
 }
 

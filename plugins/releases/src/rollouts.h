@@ -17,6 +17,7 @@
 #include "progress_feed.h"
 #include "recorder.h"
 #include "rollout/rollout.h"
+#include "service_data/catalog.h"
 
 namespace swarm::releases {
 
@@ -95,6 +96,7 @@ class Rollouts {
   void FetchTagDigests(Function<void(rollout::TagDigests)> done);
 
   ComponentContext& context_;
+  const service_data::Catalog& data_;
   const Parts parts_;
   std::shared_ptr<Channel> local_channel_;  // to this node; null outside swarmd
   std::map<std::string, Entry> entries_;    // by stack

@@ -16,7 +16,6 @@
 #include "stack_state.h"
 #include "swarm/times.h"
 #include "swarmkit/v1/control.pb.h"
-#include "volumes/stored_copies.h"
 
 namespace swarm::releases {
 namespace {
@@ -26,6 +25,16 @@ using rollout::NameOf;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
+
+struct RestoredData final : service_data::Catalog {
+  bool WasReplacedSince(const std::string& service, WallTime time,
+                        const Reader& /*store*/) const noexcept override {
+    const auto found = restored_at.find(service);
+    return found != restored_at.end() && found->second > time;
+  }
+
+  std::map<std::string, WallTime> restored_at;  // by the service's name
+};
 
 // The stack "s": web waits for the job migrate, which depends on db through pool. Nothing depends
 // on worker. A service's ID is its name.
@@ -113,7 +122,7 @@ class ReleaseRulesTest : public testing::Test {
   // Starts a release. Returns the services that it writes before it has to wait.
   Names Begin(api::ReleasePlan plan, std::uint64_t target = 0) {
     output_.clear();
-    for (const std::string& text : ApplyMigrationRules(*recorder_, *world_.view(), &plan))
+    for (const std::string& text : ApplyMigrationRules(*recorder_, data_, *world_.view(), &plan))
       output_ += text + "\n";
     api::BeginReleaseRequest request;
     request.set_target(target);
@@ -162,25 +171,7 @@ class ReleaseRulesTest : public testing::Test {
     recorder_.emplace(ReadReleases(*world_.view(), "s").back(), Services(), Now());
   }
 
-  void RestoreVolumeOf(const std::string& service) {
-    api::LocalVolume copy;
-    SetTimestamp(Now(), copy.mutable_refilled_at());
-    world_.Write([&](Transaction& tx) {
-      auto kind = std::make_shared<pb::Extension>();
-      kind->set_id("copies");
-      kind->mutable_annotations()->set_name(volumes::kCopyKind);
-      SWARM_RETURN_IF_ERROR(tx.Create(std::move(kind)));
-      auto record = std::make_shared<pb::Resource>();
-      record->set_id("copy");
-      record->set_kind(volumes::kCopyKind);
-      record->mutable_annotations()->set_name("copy");
-      pb::IndexEntry& user = *record->mutable_annotations()->add_indices();
-      user.set_key(volumes::kCopyUserIndex);
-      user.set_val(service);
-      record->mutable_payload()->set_value(copy.SerializeAsString());
-      return tx.Create(std::move(record));
-    });
-  }
+  void RestoreVolumeOf(const std::string& service) { data_.restored_at[service] = Now(); }
 
   void MigrateAndRollBack() {
     Deploy({"migrate", "web"});
@@ -193,6 +184,7 @@ class ReleaseRulesTest : public testing::Test {
 
   const Names all_ = {"db", "pool", "migrate", "web", "worker"};
   fakes::World world_;
+  RestoredData data_;
   std::map<std::string, std::string> tasks_;  // the ID of each service's newest task
   std::set<std::string> failing_;
   std::optional<Recorder> recorder_;

@@ -1,6 +1,7 @@
 #include "usage_metrics.h"
 
 #include "jobs/one_off.h"
+#include "volumes/verdicts.h"
 
 namespace swarm::usage {
 namespace {
@@ -64,7 +65,7 @@ task_counts::State UsageMetrics::StateOf(const std::string& service_id) const {
   const auto notices = notices_.find(service_id);
   if (notices == notices_.end()) return judged->second.state;
   task_counts::Verdict verdict = judged->second;
-  for (const auto& notice : notices->second) task_counts::AddVolumeNotice(notice, &verdict);
+  for (const auto& notice : notices->second) volumes::AddNotice(notice, &verdict);
   return verdict.state;
 }
 

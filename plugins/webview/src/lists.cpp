@@ -18,6 +18,7 @@
 #include "defaults/defaults.h"
 #include "domains/protection.h"
 #include "plugin_list/plugin_list.h"
+#include "volumes/verdicts.h"
 
 namespace swarm::webview {
 namespace {
@@ -298,8 +299,7 @@ Verdict VerdictOn(const Snapshot& cluster, const pb::Service& service) {
   // The service may be newer than the census.
   if (found == cluster.census.services.end()) return {nullptr, State::kStarting};
   Verdict out = found->second.verdict;
-  for (const VolumeNotice& notice : NoticesOf(cluster, service))
-    task_counts::AddVolumeNotice(notice, &out);
+  for (const VolumeNotice& notice : NoticesOf(cluster, service)) volumes::AddNotice(notice, &out);
   return out;
 }
 

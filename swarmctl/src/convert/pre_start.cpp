@@ -13,8 +13,8 @@
 #include "privileges/network_mode.h"
 #include "rollout/equivalence.h"
 #include "rollout/node_labels.h"
+#include "service_data/labels.h"
 #include "swarm/placement.h"
-#include "volumes/labels.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -24,9 +24,9 @@ using Labels = google::protobuf::Map<std::string, std::string>;
 // Copies only selected labels, because other labels could make a proxy or automation act on the
 // step.
 void InheritLabels(const Labels& service, Labels* step) {
-  for (const std::string_view key :
-       {std::string_view(kNamespace), std::string_view(kImageLabel), kExecutorLabel,
-        privileges::kDockerSocketLabel, privileges::kNetworkModeLabel, volumes::kPolicyLabel}) {
+  for (const std::string_view key : {std::string_view(kNamespace), std::string_view(kImageLabel),
+                                     kExecutorLabel, privileges::kDockerSocketLabel,
+                                     privileges::kNetworkModeLabel, service_data::kPolicyLabel}) {
     if (const auto found = service.find(std::string(key)); found != service.end())
       step->insert(*found);
   }
@@ -63,8 +63,8 @@ void Inherit(const StackService& service, ServiceDraft& step) {
 // step cannot see the service's anonymous volumes, and is a second writer of its other mounts.
 Status CheckMounts(Conversion& all, ServiceDraft& service) {
   const Fields steps = service.fields["pre_start"];
-  const bool exclusive =
-      rollout::ServiceLabel(service.out.spec, volumes::kPolicyLabel) == volumes::kExclusive;
+  const bool exclusive = rollout::ServiceLabel(service.out.spec, service_data::kPolicyLabel) ==
+                         service_data::kExclusive;
   for (const pb::Mount& mount : service.container().mounts()) {
     if (mount.type() == pb::Mount::VOLUME && mount.source().empty()) {
       all.Warn(steps,

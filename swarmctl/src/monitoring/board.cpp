@@ -13,6 +13,7 @@
 #include "services/service_summary.h"
 #include "tasks/task_reason.h"
 #include "tasks/task_table.h"
+#include "volumes/verdicts.h"
 
 namespace swarm::ctl {
 namespace {
@@ -264,7 +265,7 @@ std::vector<Board::Row> Board::ServiceRows(WallTime now) {
   ServiceReports reports = JudgeServices(
       known, summary_ ? *summary_ : ::swarmd::v1::GetTaskSummaryResponse::default_instance(), now);
   for (const auto& notice : notices_.notices()) {
-    task_counts::AddVolumeNotice(notice, &reports[notice.service_id()]);
+    volumes::AddNotice(notice, &reports[notice.service_id()]);
   }
   std::vector<Row> out;
   for (const auto& [id, service] : services_) {

@@ -14,6 +14,7 @@
 #include "jobs/one_off.h"
 #include "manager/resolve.h"
 #include "project/labels.h"
+#include "service_data/labels.h"
 #include "stacks/cluster_state.h"
 #include "stacks/obstacles.h"
 #include "template/expand.h"
@@ -207,7 +208,7 @@ Status CheckNodeHasVolume(const Replica& replica, const std::string& name) {
 Result<Replica> ChooseReplica(Client& client, const pb::Service& service) {
   Replica replica;
   replica.slot = HolderOf({}, service).second;
-  if (!volumes::IsDisposable(service.spec())) {
+  if (!service_data::IsDisposable(service.spec())) {
     SWARM_RETURN_IF_ERROR(ListCopiesOf(client, service, &replica));
   }
   if (replica.copies.empty()) {
@@ -238,7 +239,7 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
   labels[jobs::kRunOfLabel] = original.annotations().name();
   // With this policy, the leader does not record the volumes as the job's data. The constraint
   // below places it on the data's node.
-  labels[std::string(volumes::kPolicyLabel)] = std::string(volumes::kDisposable);
+  labels[std::string(service_data::kPolicyLabel)] = std::string(service_data::kDisposable);
   job.mutable_replicated_job()->set_max_concurrent(1);
   job.mutable_replicated_job()->set_total_completions(1);
   job.mutable_endpoint()->set_mode(pb::EndpointSpec::DNSRR);

@@ -7,9 +7,9 @@
 #include "manager/label_check.h"
 #include "output/words.h"
 #include "registry/reference.h"
+#include "service_data/labels.h"
 #include "storage/local_volumes.h"
 #include "storage/volume_notices.h"
-#include "volumes/labels.h"
 
 namespace swarm::ctl {
 namespace {
@@ -55,7 +55,9 @@ bool LeaderKnowsLabel(Client& client, std::string_view key) {
          std::ranges::any_of(known->labels(), [key](const auto& one) { return one.key() == key; });
 }
 
-bool LeaderHasDataRules(Client& client) { return LeaderKnowsLabel(client, volumes::kMachineLabel); }
+bool LeaderHasDataRules(Client& client) {
+  return LeaderKnowsLabel(client, service_data::kMachineLabel);
+}
 
 Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   DataPlanRequest request;

@@ -9,6 +9,7 @@
 
 #include "output/words.h"
 #include "project/labels.h"
+#include "service_data/labels.h"
 #include "stacks/data_plan.h"
 #include "volumes/labels.h"
 #include "volumes/ties.h"
@@ -18,7 +19,7 @@ namespace {
 
 // Returns the volumes for which all tasks of the service share one copy.
 std::set<std::string> SingleCopyVolumes(const pb::ServiceSpec& spec) {
-  if (volumes::IsPerNode(spec) || volumes::IsDisposable(spec)) return {};
+  if (volumes::IsPerNode(spec) || service_data::IsDisposable(spec)) return {};
   std::set<std::string> out;
   for (const pb::Mount& mount : spec.task().container().mounts()) {
     const pb::Driver& driver = mount.volume_options().driver_config();

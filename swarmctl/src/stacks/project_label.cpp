@@ -8,10 +8,10 @@
 #include "manager/resolve.h"
 #include "privileges/publish_addresses.h"
 #include "project/labels.h"
+#include "service_data/labels.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
 #include "stacks/local_node.h"
-#include "volumes/labels.h"
 
 namespace swarm::ctl {
 namespace {
@@ -55,7 +55,7 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
     before[NameOf(service)] = service.spec();
     const auto label = FindLabel(service.spec(), project::kNodeLabel);
     is_project = is_project || label;
-    if (!machine) machine = label ? label : FindLabel(service.spec(), volumes::kMachineLabel);
+    if (!machine) machine = label ? label : FindLabel(service.spec(), service_data::kMachineLabel);
   }
   for (auto& [key, service] : stack->services) {
     const bool is_new = !before.contains(service.spec.annotations().name());
@@ -81,10 +81,10 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
     }
     // Keep the label swarm.machine, which ties the service to one machine, if an earlier release or
     // `service update` has set it. A file could set it only with `deploy`.
-    const auto chosen = FindLabel(old, volumes::kMachineLabel);
+    const auto chosen = FindLabel(old, service_data::kMachineLabel);
     const bool keeps = chosen && (has_port || !service.has_deploy) && !(together && in_project);
     if (keeps || needs_machine)
-      labels.insert({std::string(volumes::kMachineLabel), keeps ? *chosen : *machine});
+      labels.insert({std::string(service_data::kMachineLabel), keeps ? *chosen : *machine});
   }
   return Status::Ok();
 }

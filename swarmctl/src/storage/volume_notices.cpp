@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "output/words.h"
+#include "service_data/labels.h"
 #include "storage/local_volumes.h"
-#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
@@ -35,7 +35,7 @@ Result<std::shared_ptr<const ListVolumeNoticesResponse>> FetchVolumeNotices(
 }
 
 bool CanLoseItsVolume(const pb::ServiceSpec& spec) {
-  return !volumes::IsDisposable(spec) && !spec.has_global() && !spec.has_global_job() &&
+  return !service_data::IsDisposable(spec) && !spec.has_global() && !spec.has_global_job() &&
          MountsLocalVolume(spec.task());
 }
 

@@ -10,6 +10,7 @@
 #include "storage/volume_notices.h"
 #include "task_counts/list_view.h"
 #include "task_counts/tally.h"
+#include "volumes/verdicts.h"
 
 namespace swarm::ctl {
 namespace {
@@ -128,7 +129,7 @@ Result<ServiceReports> AskForReports(Invocation& run,
   ServiceReports out = JudgeServices({services, {}, {}}, *summary, run.environment.now());
   for (const auto& notice : AskForVolumeNotices(run.client, services)) {
     const auto report = out.find(notice.service_id());
-    if (report != out.end()) task_counts::AddVolumeNotice(notice, &report->second);
+    if (report != out.end()) volumes::AddNotice(notice, &report->second);
   }
   return out;
 }

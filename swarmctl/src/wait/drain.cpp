@@ -16,8 +16,8 @@
 #include "project/labels.h"
 #include "rollout/plan_text.h"
 #include "slots/handover.h"
+#include "slots/overlap.h"
 #include "storage/local_volumes.h"
-#include "volumes/ties.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -122,8 +122,8 @@ void WarnOfDowntime(Invocation& run, const pb::Node& node) {
     if (!service.ok()) continue;
     pb::ServiceSpec spec = service->spec();
     if (!spec.has_replicated() || count < spec.replicated().replicas() ||
-        volumes::MovesWithoutGap(spec) ||
-        (volumes::KeepsLastReplica(spec, spec.task()) && ClusterKeepsData(run.client)))
+        slots::MovesWithoutGap(spec) ||
+        (slots::KeepsLastReplica(spec, spec.task()) && ClusterKeepsData(run.client)))
       continue;
     // A drain replaces all tasks of the node at once.
     spec.mutable_update()->set_parallelism(0);

@@ -91,7 +91,7 @@ class SilenceWorld : public fakes::World {
     const auto verdict =
         task_counts::Judge(Service(service_id), tally, *view(), runtime().clock().Now());
     return task_counts::StateName(verdict.state) + (" " + verdict.reason) +
-           task_counts::SpreadWarning(verdict, tally, *view());
+           task_counts::SpreadWarning(verdict, tally, service_data::EmptyCatalog(), *view());
   }
 
   bool starts_fail = false;

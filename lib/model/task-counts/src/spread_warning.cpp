@@ -2,18 +2,18 @@
 
 #include "constraint/eligibility.h"
 #include "defaults/defaults.h"
+#include "service_data/labels.h"
 #include "slots/standbys.h"
-#include "volumes/labels.h"
-#include "volumes/stored_copies.h"
 
 namespace swarm::task_counts {
 namespace {
 
 // Whether the user, or the location of the service's data, has decided where the tasks run.
-bool IsPlacedOnPurpose(const pb::ServiceSpec& spec, const View& view) {
+bool IsPlacedOnPurpose(const pb::ServiceSpec& spec, const service_data::Catalog& data,
+                       const View& view) {
   const auto& labels = spec.annotations().labels();
-  return volumes::HasStoredData(view, spec) || labels.contains("swarm.rebalance") ||
-         labels.contains(std::string(volumes::kMachineLabel)) ||
+  return data.HasData(spec, view) || labels.contains("swarm.rebalance") ||
+         labels.contains(std::string(service_data::kMachineLabel)) ||
          !spec.task().placement().preferences().empty() ||
          !spec.task().resources().reservations().generic().empty();
 }
@@ -36,13 +36,15 @@ bool HasRoom(const pb::Node& node, const pb::Resources& wanted, const View& view
 
 }  // namespace
 
-std::string SpreadWarning(const Verdict& verdict, const Tally& tally, const View& view) {
+std::string SpreadWarning(const Verdict& verdict, const Tally& tally,
+                          const service_data::Catalog& data, const View& view) {
   const pb::Service& service = *verdict.service;
   const pb::ServiceSpec& spec = service.spec();
   if (verdict.state != State::kRunning || !spec.has_replicated() ||
       verdict.counts.running != verdict.counts.wanted || slots::NeverRestarts(spec.task()) ||
       !tally.running().SharesANode(service.id()) ||
-      !slots::IsSilenceReversible(defaults::DefaultsOf(view)) || IsPlacedOnPurpose(spec, view))
+      !slots::IsSilenceReversible(defaults::DefaultsOf(view)) ||
+      IsPlacedOnPurpose(spec, data, view))
     return "";
   const constraint::Eligibility eligibility(service, view);
   std::string crowded;

@@ -18,7 +18,6 @@
 #include "service/up_to_date.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
-#include "swarmd/v1/local_volumes.pb.h"
 #include "task_counts/tally.h"
 
 namespace swarm::task_counts {
@@ -388,17 +387,6 @@ Verdict Judge(std::shared_ptr<const pb::Service> service, const Tally& tally, co
   Verdict out = Judgement(*service, tally, view, now).Decide();
   out.service = std::move(service);
   return out;
-}
-
-void AddVolumeNotice(const swarmd::v1::VolumeNotice& notice, Verdict* verdict) {
-  const bool waits = notice.kind() == swarmd::v1::VolumeNotice::WAITING;
-  if (!waits && notice.kind() != swarmd::v1::VolumeNotice::LEFT_BEHIND) return;
-  if (verdict->service && jobs::IsOneOff(verdict->service->spec())) return;
-  const State state = waits ? State::kFailing : State::kDegraded;
-  if (state >= verdict->state) return;
-  verdict->state = state;
-  verdict->reason = notice.text();
-  verdict->task = nullptr;
 }
 
 bool HasFailed(const Task& task) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/strings.h"
+#include "service_data/labels.h"
 #include "volumes/task_mounts.h"
 #include "volumes/ties.h"
 
@@ -102,8 +103,8 @@ Writer::Writer(const pb::Annotations& of_service, const pb::ContainerSpec& conta
     : service(of_service.name()),
       program(ProgramOf(container)),
       database_folder(DatabaseFolderOf(container)),
-      exclusive(HasPolicy(of_service, kExclusive)),
-      shares(HasPolicy(of_service, kShared)),
+      exclusive(service_data::HasPolicy(of_service, service_data::kExclusive)),
+      shares(service_data::HasPolicy(of_service, service_data::kShared)),
       strict(is_strict) {
   const auto label = of_service.labels().find(kNamespaceLabel);
   if (label != of_service.labels().end()) stack = label->second;

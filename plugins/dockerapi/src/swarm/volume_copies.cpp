@@ -10,6 +10,7 @@
 #include "engines/finder.h"
 #include "pki/text_keys.h"
 #include "rights/client.h"
+#include "service_data/labels.h"
 #include "swarm/streams.h"
 #include "text/json.h"
 #include "volumes/ties.h"
@@ -108,7 +109,7 @@ Result<swarmd::v1::CreateLocalVolumeRequest> ReadNewCopy(const Api& api, const J
 bool IsVolumeMount(const pb::Mount& mount) { return mount.type() == pb::Mount::VOLUME; }
 
 bool KeepsDataOnNode(const pb::ServiceSpec& spec) {
-  if (volumes::IsDisposable(spec) || volumes::IsPerNode(spec)) return false;
+  if (service_data::IsDisposable(spec) || volumes::IsPerNode(spec)) return false;
   return std::ranges::any_of(spec.task().container().mounts(), [](const pb::Mount& mount) {
     const pb::Driver& driver = mount.volume_options().driver_config();
     return IsVolumeMount(mount) && !mount.source().empty() &&

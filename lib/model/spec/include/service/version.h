@@ -10,4 +10,8 @@ namespace swarm::services {
 void BeginVersion(::docker::swarmkit::v1::ServiceSpec spec,
                   ::docker::swarmkit::v1::Service* service);
 
+// Exchanges the present and the previous specification, as a client's rollback does. The service
+// must have a previous specification.
+void SwapVersions(::docker::swarmkit::v1::Service* service);
+
 }  // namespace swarm::services

@@ -12,10 +12,6 @@
 #include "swarm/runtime.h"
 #include "swarm/store.h"
 
-namespace swarmd::v1 {
-class VolumeNotice;
-}  // namespace swarmd::v1
-
 namespace swarm::task_counts {
 
 class Tally;
@@ -24,7 +20,7 @@ class Tally;
 enum class State : unsigned char {
   kFailing,   // tasks find no node, have failed without a running successor, or keep crashing
   kPaused,    // an update or a rollback has stopped halfway
-  kDegraded,  // a task runs without the data that it had on another node; see AddVolumeNotice
+  kDegraded,  // a task runs without the data that it had on another node
   // An update or a rollback is running, or the orchestrator has not yet noticed the new definition.
   kUpdating,
   kStarting,
@@ -72,9 +68,6 @@ struct Verdict {
 // must provide the nodes, and the tasks by slot and by node.
 Verdict Judge(std::shared_ptr<const pb::Service> service, const Tally& tally, const View& view,
               WallTime now);
-// Adds a notice of the plugin local-volumes to the verdict. Only that plugin knows where a slot's
-// data is, so callers fetch its notices themselves.
-void AddVolumeNotice(const swarmd::v1::VolumeNotice& notice, Verdict* verdict);
 
 inline bool IsJob(const pb::ServiceSpec& spec) {
   return spec.has_replicated_job() || spec.has_global_job();

@@ -1,21 +1,10 @@
-// The labels that concern local volumes.
+// The labels that concern local volumes. service_data/labels.h has those that concern all data.
 #pragma once
 
 #include <string_view>
 
 namespace swarm::volumes {
 
-// A service's label, with one of the three values below.
-inline constexpr std::string_view kPolicyLabel = "swarm.volumes";
-// The service is not tied to its data, and may start without it.
-inline constexpr std::string_view kDisposable = "disposable";
-// No other task may write to the data of the service's tasks.
-inline constexpr std::string_view kExclusive = "exclusive";
-// A second writer is intended, and so allowed.
-inline constexpr std::string_view kShared = "shared";
-// Marks a service that depends on its machine, through a port at 127.0.0.1 or Docker's socket. The
-// value is the hostname of the node on which the service was first deployed, or empty.
-inline constexpr std::string_view kMachineLabel = "swarm.machine";
 // A service's label: for how long a snapshot of its volumes may pause its tasks.
 inline constexpr std::string_view kMaxPauseLabel = "swarm.backup.max-pause";
 // The prefix of a task's label for data that the task must find on its node. The name of the volume

@@ -1,13 +1,12 @@
-// Reads what the plugin local-volumes has stored, on any manager.
+// Reads the records of the plugin local-volumes, on any manager. A *copy* is a volume or folder on
+// one node. A plugin that only asks whether data exists uses service_data/catalog.h instead.
 #pragma once
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "swarm/store.h"
-#include "swarm/times.h"
 #include "swarmd/v1/local_volumes.pb.h"
 
 namespace swarm::volumes {
@@ -17,19 +16,8 @@ inline constexpr char kCopyKind[] = "swarmd.local-volume";
 inline constexpr char kCopyNameIndex[] = "volume";
 inline constexpr char kCopyUserIndex[] = "volume-user";  // an index by the names of services
 
-// Whether the service has data in a local volume, a folder or a cluster volume.
-inline bool HasStoredData(const Reader& store, const pb::ServiceSpec& spec) {
-  bool found = std::ranges::count(spec.task().container().mounts(), pb::Mount::CLUSTER,
-                                  &pb::Mount::type) > 0;
-  (void)store.FindMessages(Table::kResource, By::Custom(kCopyUserIndex, spec.annotations().name()),
-                           [&found](const MessagePtr&) {
-                             found = true;
-                             return false;
-                           });
-  return found;
-}
-
-// `index` is kCopyNameIndex or kCopyUserIndex.
+// Returns the copies of the volume `name`. With the index kCopyUserIndex, `name` is a service's
+// name, and the result has the copies that the service uses.
 inline std::vector<::swarmd::v1::LocalVolume> StoredCopies(const Reader& store,
                                                            const std::string& name,
                                                            const char* index = kCopyNameIndex) {
@@ -45,14 +33,6 @@ inline std::vector<::swarmd::v1::LocalVolume> StoredCopies(const Reader& store,
         return true;
       });
   return copies;
-}
-
-// Whether a restore, an import or a copy has replaced some data of the service after `time`.
-inline bool WasRefilledSince(const Reader& store, const std::string& service, WallTime time) {
-  return std::ranges::any_of(
-      StoredCopies(store, service, kCopyUserIndex), [time](const auto& copy) {
-        return copy.has_refilled_at() && ToWallTime(copy.refilled_at()) > time;
-      });
 }
 
 }  // namespace swarm::volumes

@@ -6,9 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "project/labels.h"
 #include "swarmkit/v1/specs.pb.h"
-#include "volumes/labels.h"
 
 namespace swarm::volumes {
 
@@ -51,47 +49,11 @@ inline bool IsScratchTarget(std::string_view target) {
   return target == "/tmp" || target == "/run" || target == "/var/run";
 }
 
-// `policy` is a value of the label swarm.volumes, such as kDisposable.
-inline bool HasPolicy(const docker::swarmkit::v1::Annotations& service, std::string_view policy) {
-  const auto found = service.labels().find(std::string(kPolicyLabel));
-  return found != service.labels().end() && found->second == policy;
-}
-
-inline bool IsDisposable(const docker::swarmkit::v1::ServiceSpec& spec) {
-  return HasPolicy(spec.annotations(), kDisposable);
-}
-
 // Whether the service has a copy of its volumes on each of its nodes.
 inline bool IsPerNode(const docker::swarmkit::v1::ServiceSpec& spec) {
   const auto& placement = spec.task().placement();
   return spec.has_global() || spec.has_global_job() || placement.max_replicas() > 0 ||
          !placement.preferences().empty();
-}
-
-// Whether a slot may briefly have two tasks with the definition `task`: the user has chosen no
-// update order, and no data would get a second writer.
-inline bool MayOverlap(const docker::swarmkit::v1::ServiceSpec& spec,
-                       const docker::swarmkit::v1::TaskSpec& task) {
-  const auto needs_one_user = [&spec](const docker::swarmkit::v1::Mount& mount) {
-    return mount.type() == docker::swarmkit::v1::Mount::CLUSTER ||
-           (!mount.readonly() && !mount.source().empty() && !IsDisposable(spec));
-  };
-  return !spec.has_update() && std::ranges::none_of(task.container().mounts(), needs_one_user);
-}
-
-// Whether a drain starts the replacement of the service's last serving replica first. A service
-// with one replica may rely on never running twice.
-inline bool KeepsLastReplica(const docker::swarmkit::v1::ServiceSpec& spec,
-                             const docker::swarmkit::v1::TaskSpec& task) {
-  return spec.replicated().replicas() > 1 && MayOverlap(spec, task);
-}
-
-// Returns whether the task of a Compose project that moves to the project's node starts on its new
-// node before it stops on the old node. No user has asked for that move, so it must cause no
-// downtime, unless the task's data or an update policy requires that the old task stops first.
-inline bool MovesWithoutGap(const docker::swarmkit::v1::ServiceSpec& spec) {
-  return project::HasNodeLabel(spec) && spec.replicated().replicas() == 1 &&
-         MayOverlap(spec, spec.task());
 }
 
 }  // namespace swarm::volumes
