@@ -72,7 +72,8 @@ TEST_P(CallSuite, CheckHealth_ReturnsTheExitCodeAndTheOutput) {
 TEST_P(CallSuite, CheckHealth_KillsTheCommandAtItsDeadline) {
   Running();
   const std::string file = program().folder() + ".pid";
-  // On a busy machine the deadline may pass before the command has begun.
+  // On a busy machine the deadline may pass before the command has begun. So retry with a doubled
+  // timeout until the command has written its pid.
   Duration timeout = 1s;
   ASSERT_TRUE(AskUntil([&] {
     (void)Check("echo $$ > " + file + "; exec sleep 3600", std::exchange(timeout, timeout * 2));

@@ -99,7 +99,8 @@ class FieldSuite : public ProgramFixture {
     EXPECT_EQ(OutputOf(task), "content " + user + " " + group + " 444\n");
   }
 
-  // The volume may be left from an earlier run, so the file's content is unique to this run.
+  // The volume may be left over from an earlier run, so the test writes content that is unique to
+  // this run.
   void ExpectVolumeToKeepItsFiles() {
     const std::string file = Path("volume/file");
     pb::Task writer = Script("echo " + file + " > " + file);

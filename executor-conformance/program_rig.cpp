@@ -146,8 +146,8 @@ void ProgramRig::ExitWith(pb::ContainerSpec& container, int code) {
 }
 
 void ProgramRig::IgnoreStop(pb::ContainerSpec& container) {
-  // Use SIGWINCH, which processes ignore by default. A shell's trap for SIGTERM could be set too
-  // late.
+  // Make SIGWINCH the stop signal, because processes ignore it by default. A shell that traps
+  // SIGTERM would be unreliable, because the signal could arrive before the trap is set.
   RunForever(container);
   container.set_stop_signal("SIGWINCH");
 }

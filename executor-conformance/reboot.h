@@ -9,8 +9,8 @@ namespace swarm::conformance {
 // orphaned descendants, so that they can be found, and exits with the child's exit code.
 void AdoptOrphans();
 
-// Kills all of that parent's descendants except this process, in such a way that none can observe
-// another's exit. Waits until they are gone. Returns their pids.
+// Kills all descendants of the parent process that AdoptOrphans has left, except this process. No
+// descendant can observe another's exit. Waits until they are gone, and returns their pids.
 std::set<int> KillOtherDescendants();
 
 }  // namespace swarm::conformance

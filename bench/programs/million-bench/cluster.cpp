@@ -28,7 +28,8 @@ constexpr std::int64_t kAgentsPerProcess = 2500;
 Result<pid_t> StartProcess(const std::vector<std::string>& command, std::vector<int> descriptors) {
   base::SpawnOptions options;
   options.command = command;
-  // A build that was copied elsewhere would otherwise load the libraries from its original folder.
+  // Point the program at the libraries of its own build folder. A build that was copied elsewhere
+  // would otherwise load them from its original folder.
   const std::string libraries = "LD_LIBRARY_PATH=";
   const auto build = std::filesystem::path(command[0]).parent_path().parent_path();
   options.environment.push_back(libraries + (build / "lib").string());

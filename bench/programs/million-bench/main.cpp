@@ -88,8 +88,8 @@ Result<std::vector<Plan>> ReadPlans(const std::vector<std::string>& arguments) {
   return plans;
 }
 
-// Prints the costs, and compares them with `before`, the costs of a smaller run. Larger tables miss
-// the caches more often, so a cost may grow a little.
+// Prints the costs, and fails if a cost is more than twice its value in `before`, the costs of a
+// smaller run. Some growth is allowed, because larger tables miss the CPU's caches more often.
 Status CheckLinear(const Costs& before, const Costs& costs) {
   constexpr double kMaxGrowthFactor = 2;
   Status status;

@@ -61,7 +61,7 @@ class Server {
       for (int i = 0; i < count; ++i) {
         const int handle = events[static_cast<std::size_t>(i)].data.fd;
         if (handle == signal_fd_) {
-          // Clients that have already connected are still accepted.
+          // Begin to stop, but still accept the clients that have already connected.
           stopping_ = true;
           stop_deadline_ = Clock::now() + std::chrono::seconds(5);
           epoll_ctl(poll_, EPOLL_CTL_DEL, signal_fd_, nullptr);

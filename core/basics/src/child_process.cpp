@@ -24,7 +24,8 @@ std::vector<char*> ToArgv(std::vector<std::string>& texts) {
   return out;
 }
 
-// Returns an errno, or 0.
+// Adds the actions that make `sources` the child's descriptors 0, 1, 2 and so on, and that close
+// all other descriptors. Returns an errno, or 0.
 int AddDescriptors(const std::vector<int>& sources, posix_spawn_file_actions_t* actions) {
   const int count = static_cast<int>(sources.size());
   int spare = count;

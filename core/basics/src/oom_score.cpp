@@ -47,7 +47,7 @@ void ProtectFromOomKiller() {
 
 std::int64_t TaskOomScore(std::int64_t requested) {
   if (requested < -kMaxOomScore || requested > kMaxOomScore)
-    return requested;  // the kernel refuses it
+    return requested;  // out of range: pass it on, so that the kernel refuses it
   return std::min(requested + std::max<std::int64_t>(OwnOomScore() + kScoreAdvantage, 0),
                   kMaxOomScore);
 }

@@ -17,7 +17,7 @@ constexpr int kLargestExponent = 400;
 // A decimal number, kept as text so that no digit is rounded away.
 struct Decimal {
   std::string digits;
-  // The number of digits before the point; may be negative or exceed their count.
+  // The number of digits before the point. It may be negative, or exceed the length of `digits`.
   std::ptrdiff_t point = 0;
 
   // Multiplies the number by `factor`. Returns the product without its fraction, or nothing if the

@@ -4,7 +4,8 @@
 
 namespace swarm {
 
-// Exists while the operation is under way, so that late callbacks find it gone.
+// The state of the current operation. It is destroyed when the operation ends, which is how a late
+// callback detects that it must not run.
 struct ControllerBase::Operation {
   StepDone done;
   std::unique_ptr<Timer> timer;
@@ -35,7 +36,8 @@ void ControllerBase::Remove(StepDone done) noexcept {
 
 void ControllerBase::Begin(void (ControllerBase::*operation)(), StepDone done) {
   Post([this, operation, done = std::move(done)]() mutable {
-    // The agent never overlaps operations, but other callers might.
+    // End any operation that is still under way. The agent never overlaps operations, but other
+    // callers might.
     Interrupt();
     operation_ = std::make_shared<Operation>(Operation{std::move(done), nullptr});
     (this->*operation)();

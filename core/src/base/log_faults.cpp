@@ -39,7 +39,8 @@ RaisedFault LogFaults::Raise(LoggedFault line, Time now) {
   return fault;
 }
 
-// Retries may double their delay each time, so a series ends only when its next line is overdue.
+// Drops each series of repeated log lines whose next line is overdue. Retries may double their
+// delay each time, so a series may pause for a little more than twice its longest gap so far.
 void LogFaults::DropEnded(Time now) {
   std::erase_if(series_, [now](const auto& one) {
     const Series& series = one.second;

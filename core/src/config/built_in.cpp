@@ -26,7 +26,7 @@ bool EntryUses(const Node& item, std::string_view name) {
   return use != nullptr && use->scalar == name;
 }
 
-// Returns that section of `plugins`, or null if it is not a list.
+// Returns the list `plugins.SECTION`, or null if it is missing or is not a list.
 Node* PluginList(Node& root, std::string_view section) {
   Node* plugins = root.Find("plugins");
   Node* list = plugins != nullptr ? plugins->Find(section) : nullptr;
@@ -43,7 +43,8 @@ void SetEntryKey(Node& item, const std::string& key, const std::string& text) {
   item.entries.push_back({key, item.place, std::move(value)});
 }
 
-// Errors are ignored here, because the check of the whole file reports them.
+// Returns node.state_dir with the overrides applied. Errors are ignored here, because the check of
+// the whole file reports them.
 std::string StateDirOf(Node root, const std::vector<Override>& overrides) {
   Errors ignored;
   NodeConfig config;
@@ -177,7 +178,7 @@ std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
     name = *chosen;
   }
   const bool is_default = marked || std::none_of(items.begin(), items.end(), IsMarkedDefault);
-  // The file may list that executor too, to give it settings.
+  // The file may already list the chosen executor, to give it settings. Use that entry then.
   Node* named = FindPluginEntry(*list, name);
   if (named == nullptr) {
     SetEntryKey(entry, "use", name);

@@ -48,7 +48,8 @@ void OnTerminate() {
   std::longjmp(innermost->back, 1);
 }
 
-// This is a function of its own, because setjmp does not preserve its caller's changed variables.
+// Runs `fn`, and records its exception in `frame`. This is separate from Contain, because after a
+// longjmp, the function that called setjmp cannot rely on local variables that have changed.
 [[gnu::noinline]] void Enter(Frame& frame, absl::FunctionRef<void()> fn) {
   if (setjmp(frame.back) != 0) return;
   try {

@@ -121,14 +121,15 @@ void Report(int number) {
 }
 
 void OnSignal(int number, siginfo_t* info, void* /*context*/) {
-  // A signal from another process says nothing about the code that it interrupts.
+  // Report only signals that this process has caused. A signal from another process says nothing
+  // about the code that it interrupts.
   const bool is_own = info->si_code > 0 || info->si_pid == reporter->pid;
-  // A child inherits this handler until it starts its program.
+  // Check the pid too, because a forked child inherits this handler until it starts its program.
   if (is_own && getpid() == reporter->pid) {
     if (!reporter->reporting.test_and_set()) {
       Report(number);
     } else {
-      sleep(kSecondsToReport);  // the first thread ends the process
+      sleep(kSecondsToReport);  // another thread is reporting, and will end the process
     }
   }
   (void)signal(number, SIG_DFL);

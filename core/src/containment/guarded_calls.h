@@ -18,12 +18,14 @@ namespace swarm::containment {
 // Returns the refusal for a request that the plugin should check, but cannot because of `why`.
 Status RefuseUnchecked(const Status& why);
 
-// `on_filter` gets the methods that each new filter wants. "*" stands for restricted calls (the
-// calls of users with a grant), which every filter gets.
+// Returns a router that runs the plugin's handlers and filters on the plugin's own threads.
+// Whenever the plugin adds a filter, `on_filter` gets the methods that the filter wants. "*" stands
+// for restricted calls (the calls of users with a grant), which every filter gets.
 std::unique_ptr<Router> GuardRouter(Router& router, std::shared_ptr<Lease> lease,
                                     std::function<void(std::vector<std::string>)> on_filter);
 
-// `metadata` is added to each call.
+// Returns a channel that runs the plugin's callbacks on the plugin's own threads, and adds
+// `metadata` to each call.
 std::shared_ptr<Channel> GuardChannel(std::shared_ptr<Channel> channel,
                                       std::shared_ptr<Lease> lease, Metadata metadata = {});
 

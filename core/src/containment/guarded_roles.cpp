@@ -283,8 +283,8 @@ class FilterGuard final : public RoleGuard, public PlacementFilter, public base:
 
 class RankingGuard final : public RoleGuard, public PlacementRanking, public base::AnswersOnThread {
  public:
-  // The scheduler looks up its strategy by name, even while the plugin is down, so the name is kept
-  // on disk. It is empty while unknown.
+  // The scheduler looks up a ranking by its name, even while the plugin is down. So the name is
+  // kept on disk, in `notes`. The name is empty until the plugin has reported it once.
   RankingGuard(std::size_t unit, std::shared_ptr<PluginNotes> notes)
       : note_("ranking-" + std::to_string(unit)), notes_(std::move(notes)) {
     const auto known = notes_->Get(note_);

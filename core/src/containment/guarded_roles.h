@@ -40,9 +40,11 @@ class RoleGuard {
   Result<Provider> current_ = Status(Code::kUnavailable, "its plugin has not started yet");
 };
 
-// Whether the host has a stand-in for this role, or the role has no interface.
+// Whether an optional plugin can provide this role. That is the case if the host has a stand-in for
+// the role, or if the role has no interface and so needs no stand-in.
 bool IsGuardedRole(std::string_view role);
-// Null for a role without a stand-in. `unit` is the position of the unit in its plugin.
+// Returns the role's stand-in, or null if it has none. `unit` is the position of the unit in its
+// plugin.
 std::unique_ptr<RoleGuard> MakeRoleGuard(std::string_view role, const char* plugin,
                                          std::size_t unit, std::shared_ptr<PluginNotes> notes);
 

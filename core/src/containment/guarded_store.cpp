@@ -95,7 +95,8 @@ class Operation {
   void ForgetWrites() { writes_.clear(); }
 
   // Returns the writes that have taken effect. After an error, only some writes may have been
-  // committed: pass the current view as `now`, and the writes that it lacks are left out.
+  // committed. In that case, pass the store's current view as `now`, so that the writes which that
+  // view does not show are left out.
   std::vector<Event> Events(const View* now) const {
     std::vector<Event> out;
     for (auto [key, event] : writes_) {

@@ -13,7 +13,8 @@ Status Lease::Health() const {
   return active() ? Status::Ok() : Ended();
 }
 
-// A kept object may own objects of the plugin, so it is never destroyed under the lock.
+// Holds `real` until the returned handle is destroyed or the lease ends. `real` may own objects of
+// the plugin, whose destructors run the plugin's code, so it is never destroyed under the lock.
 std::shared_ptr<void> Lease::Keep(std::shared_ptr<void> real) {
   void* const key = real.get();
   const auto release = [self = shared_from_this()](void* released) {

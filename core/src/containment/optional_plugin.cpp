@@ -22,8 +22,8 @@ constexpr int kRestartAfterBlockedSeconds = 60;
 // The plugin's failure is still reported for this long after its restart, so that a plugin which
 // fails often is noticed.
 constexpr int kRecoveredAfterSeconds = 60;
-// A run lasts from one start of the plugin to its failure or end. A thread cannot be killed, so
-// each stuck run leaks a thread.
+// The plugin is not restarted once this many of its runs are stuck. A run lasts from one start of
+// the plugin to its failure or end. A thread cannot be killed, so each stuck run leaks a thread.
 constexpr std::size_t kMostStuckRuns = 8;
 
 std::span<const UnitDescriptor> UnitsOf(const host::ConfiguredPlugin& plugin) {
@@ -137,7 +137,8 @@ class OptionalPlugin::Unit final : public Instance {
   bool is_stopped_ = false;
 };
 
-// A plugin finds its own instances, and not their stand-ins, so that its units can share state.
+// Returns the providers of all roles, as this unit sees them. For the plugin's own units, the
+// result has the real instances instead of their stand-ins, so that these units can share state.
 GuardedContext::Roles OptionalPlugin::Unit::FindRoles() const {
   GuardedContext::Roles roles;
   for (const host::ConfiguredPlugin& plugin : owner_->all_) {
@@ -253,7 +254,7 @@ void OptionalPlugin::Unit::StopInstance() {
   if (owner_->is_stuck_ || run.is_blocked()) run.Post(Lane::kCalls, [stop] { stop([] {}); });
   Finish(Lane::kCalls, stop);
   hosted_->lease->End();
-  // A callback may have begun just before the lease ended.
+  // Wait for any callback that began just before the lease ended.
   Finish(Lane::kCallbacks, [](PluginRun::Done done) { done(); });
 }
 
@@ -414,8 +415,9 @@ void OptionalPlugin::KeepDown(const std::string& why, const std::string& advice)
   refused_commands_ = RefuseCommands(*environment_.router, name_, down_);
 }
 
-// The plugin adds its filters only when it starts. Until then, the calls that they would check must
-// be refused.
+// Adds or removes the filter that refuses calls in place of the plugin's own filters. The plugin
+// adds its filters only when it starts. While it is down or still starting, the calls that those
+// filters would check must be refused.
 void OptionalPlugin::UpdateRefusingFilter() {
   Status why = down_;
   if (why.ok() && std::ranges::any_of(units_, &Unit::is_starting))

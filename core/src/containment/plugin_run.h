@@ -88,7 +88,8 @@ class PluginRun final : public Runtime, public std::enable_shared_from_this<Plug
   struct Waiter;
 
   std::vector<std::shared_ptr<Activity>> Activities() const;
-  // Returns for how long the plugin has kept the caller waiting.
+  // Waits until `waiter` has an outcome, the run fails, or the plugin has used up `limit`. Returns
+  // for how long the plugin has kept the caller waiting.
   Duration Await(Lane lane, Duration limit, Waiter& waiter, bool had_failed);
 
   const char* const plugin_;

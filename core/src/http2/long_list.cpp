@@ -16,8 +16,8 @@ namespace {
 
 // No protobuf library can parse a longer message.
 constexpr std::uint64_t kLongestMessage = std::numeric_limits<std::int32_t>::max();
-// If a list is filtered for a user with limited rights (a grant), its size is known only at its
-// end. It is buffered in memory, up to this limit.
+// If a list is filtered for a user with limited rights (a grant), the list's size is known only
+// after its last part. Such a list is buffered in memory, up to this limit.
 constexpr std::uint64_t kMaxBufferedListBytes = 128 << 20;
 
 Status ListTooLong(std::uint64_t limit) {

@@ -21,7 +21,7 @@ Status RemoveAgentState(FileSystem& files, const std::string& folder) {
   return files.SyncDirectory(folder);
 }
 
-// The key files stay, because the log cannot be read without them.
+// The key files stay, because the retained Raft log cannot be read without them.
 Status RemoveAllButKeys(FileSystem& files, const std::string& folder) {
   SWARM_ASSIGN_OR_RETURN(const auto names, files.List(folder));
   const std::string prefix = folder + "/";
@@ -80,8 +80,8 @@ Status Departure::Record(const std::string& join_address) {
 }
 
 Status Departure::RemoveTasks() {
-  // If an operator has removed the membership by hand, the tasks still run. Keep their records
-  // then, because the next agent needs them to stop the tasks.
+  // If an operator has deleted the cluster's data by hand, the tasks still run. Keep the tasks'
+  // records in that case, because the next agent needs the records to stop the tasks.
   return HasCluster() ? RemoveAgentState(files_, state_dir_ + "/worker") : Status::Ok();
 }
 

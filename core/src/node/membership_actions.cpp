@@ -102,7 +102,8 @@ void Node::Life::Submit(const RequestPtr& request) {
   if (request->kind != MembershipRequest::kForceNewCluster || !CheckRequest(*request).ok() ||
       !HasLeader() || host_->manager().FindAs<Consensus>(kConsensusRole)->Members().size() < 2)
     return submit(false);
-  // The other managers may have failed a moment ago. A read succeeds only with a majority.
+  // This manager knows a leader, but the other managers may have failed a moment ago. Test that
+  // with a read, which succeeds only if the leader has a majority.
   pb::GetNodeRequest get;
   get.set_node_id(identity_.node_id);
   CallOptions options;
@@ -162,7 +163,8 @@ Status Node::Life::ReadStanding() {
   if (left) SWARM_RETURN_IF_ERROR(ForgetCluster(*left).WithContext("node.state_dir"));
   OnMembership({MembershipEvent::kNoCluster, starts_outside_ ? Status::Ok() : WhyOutside()});
   const Status listening = ListenWithoutCertificate();
-  // A new node needs the socket, because only a client can tell it to create or join a cluster.
+  // A failure to listen is an error only for a new node, which needs the socket: only a client can
+  // tell that node to create or join a cluster.
   return left ? Status::Ok() : listening;
 }
 
@@ -256,7 +258,8 @@ void Node::Life::CallManagerAt(const std::string& address, std::string_view meth
       });
 }
 
-// The node authenticates with its certificate, so the request's token is ignored.
+// Gives a worker that is already in a cluster the manager address of a join request. The node
+// authenticates with its certificate, so the request's token is ignored.
 void Node::Life::UseNewAddress(const RequestPtr& request) {
   const std::string address = request->manager;
   const auto refuse = [this](const std::string& why) {

@@ -37,7 +37,8 @@ class MembershipService final : public CallTarget {
 
  private:
   void ServeStream(const ServerStreamPtr& stream);
-  // Calls `reply` unless it returns an error.
+  // Serves one Membership method. If the result is OK, `reply` is called now or later. If the
+  // result is an error, `reply` is not called.
   Status Serve(std::string_view method, const Payload& request, UnaryReply& reply);
   Status Leave(bool force, UnaryReply& reply);
   // Returns a callback that replies with its error, or else with the node's current state. If

@@ -92,8 +92,9 @@ void OnRequest(MembershipStep& step, RequestPtr request, const Status& bad_argum
   step.actions.push_back({MembershipAction::kIdentify, {}, std::move(request)});
 }
 
-// If a client's request led to the failure, the client gets the error and can try again. If the
-// configuration did, the node shuts down, unless it only lacks the unlock key.
+// Handles a failure to get a certificate. If a client asked for the attempt, the client gets the
+// error and can try again. If the node made the attempt by itself, it shuts down, unless it only
+// lacks the unlock key.
 void OnNoCertificate(MembershipStep& step, const MembershipEvent& event) {
   MembershipState& state = step.state;
   if (!state.entering && event.kind != MembershipEvent::kLocked)

@@ -38,7 +38,8 @@ class SWARM_EXPORT NodeAddresses {
   // lacks. In that case advertise, listen and data_path return the interface's name unresolved.
   // They never fall back to a default such as 0.0.0.0.
   Status CheckPresent(bool manager) const;
-  // The result may lack the port. If it is empty, the address has to be detected.
+  // Returns the address to advertise, which may lack the port. If the result is empty, the address
+  // has to be detected.
   std::string advertise() const;
   std::string listen() const;
   // Returns an IP address. If it is empty, the networks use the address that the managers see.

@@ -18,9 +18,10 @@ bool AwaitsCertificate(const RoleState& state) {
   return state.phase == kAwaiting || state.phase == kAsking;
 }
 
-// Returns whether the node was demoted and then promoted again. `demoted` is needed because the
-// first node object after a removal from the group may be older than the demotion. `observed` is
-// needed because, until it says MANAGER, a request may still yield a worker's certificate.
+// Returns whether the node was demoted and then promoted again. A desired role of MANAGER does not
+// prove that, because the first node object after a removal from the group may be older than the
+// demotion. So `demoted` must be set too. The observed role must also be MANAGER, because until
+// then a certificate request may still yield a worker's certificate.
 bool PromotedAgain(const RoleState& state) {
   return state.demoted && state.desired == pb::MANAGER && state.observed == pb::MANAGER;
 }
@@ -62,7 +63,8 @@ RoleStep NextRole(const RoleState& before, const RoleEvent& event) {
       state.desired = event.role;
       state.observed = event.observed;
       state.demoted = state.demoted || event.role == pb::WORKER;
-      // React only to a change, because the certificate may be newer than the node object.
+      // Request a certificate only if the node object has changed. Do not compare that object with
+      // the certificate, because the certificate may be the newer of the two.
       const bool again = AwaitsCertificate(state) && PromotedAgain(state) && !PromotedAgain(before);
       if (state.desired != before.desired || again) step.actions = {RoleAction::kRequestDesired};
       break;

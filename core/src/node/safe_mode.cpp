@@ -50,7 +50,7 @@ void Node::Life::RefuseLeaderCalls() {
     auto registered = method.unary()
                           ? router_.Register(method.name, std::shared_ptr<UnaryHandler>(refusal))
                           : router_.Register(method.name, std::shared_ptr<StreamHandler>(refusal));
-    // The methods of the manager scope have their handlers already.
+    // Registering fails for the methods of the manager scope, which already have their handlers.
     if (registered.ok()) safe_mode_refusals_.push_back(*std::move(registered));
   }
 }

@@ -47,7 +47,8 @@ class FairQueue {
   std::optional<Turn> Pop(const Predicate& is_eligible) {
     auto next = classes_.end();
     for (auto it = classes_.begin(); it != classes_.end(); ++it) {
-      // A class that was empty must not claim the share of work that it did not use.
+      // Advance the class to the virtual time. Otherwise a class that was empty for a while would
+      // have done the least work, and would get every turn until it had caught up.
       it->second.work_done = std::max(it->second.work_done, virtual_time_);
       if (it->second.items.empty() || !is_eligible(it->first.least)) continue;
       if (next == classes_.end() || it->second.work_done < next->second.work_done) next = it;

@@ -42,8 +42,8 @@ inline Result<std::string> RetainLog(FileSystem& files, const std::string& state
   const std::string folder = path(numbers.empty() ? 1 : numbers.back() + 1);
   SWARM_RETURN_IF_ERROR(files.CreateDirectory(folder + "/certificates", 0700));
 
-  // Read the key before checking for kLockedLogKey, because a worker's certificate may replace the
-  // key at any moment.
+  // Read the ordinary key file first, and check for kLockedLogKey afterwards. A worker's
+  // certificate may replace the key file at any moment, and the log's key is then at kLockedLogKey.
   const std::string key_name = "/certificates/swarm-node.key";
   Result<std::string> key = ReadFile(files, state_dir + key_name);
   if (files.Exists(state_dir + kLockedLogKey)) key = ReadFile(files, state_dir + kLockedLogKey);

@@ -45,8 +45,8 @@ class CallerGuard::Callers : public std::enable_shared_from_this<CallerGuard::Ca
     SetCaller(context.get(), metadata);
   }
 
-  // A stream has no request that identifies it, so its caller is known only while it is the
-  // method's only stream.
+  // Like the overload above, for a stream. A stream has no request that identifies the original
+  // call. So the caller is known only if the method has exactly one open stream.
   void AddCaller(std::string_view method, Metadata& metadata) {
     if (metadata.contains(forwarding::kCert)) return;
     std::vector<ServerStreamPtr> streams;

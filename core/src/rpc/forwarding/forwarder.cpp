@@ -31,8 +31,8 @@ constexpr Duration kRoutePollInterval = milliseconds(25);
 constexpr Duration kLeaderWaitTimeout = std::chrono::seconds(30);
 // An unreachable leader is retried with delays that double up to this limit.
 constexpr Duration kMaxForwardRetryDelay = milliseconds(500);
-// How often the forwarder checks that the managers it has sent calls to still lead, and how long it
-// waits for the answer of a manager that no longer does.
+// The forwarder checks once per kLeaderCheckPeriod whether the managers to which it has sent calls
+// still lead. It waits kDeposedLeaderTimeout for the answer of a manager that no longer leads.
 constexpr Duration kLeaderCheckPeriod = milliseconds(250);
 constexpr Duration kDeposedLeaderTimeout = std::chrono::seconds(2);
 // How long calls wait for a new leader's components. Most components serve calls long before the
@@ -48,7 +48,8 @@ bool HasKnownLeader(const Route& route) {
 
 Status NotReady() { return {Code::kUnavailable, "the leader is changing; try again"}; }
 
-// A read is retried if its leader could not confirm that it still leads.
+// Whether the call is a read that failed because the leader could not confirm that it still leads.
+// Such a read is retried.
 bool IsUnconfirmedRead(const CallContext& context, const Status& outcome) {
   return store_errors::Is(outcome, store_errors::kLostLeader) && OnlyReads(context.method());
 }
@@ -383,7 +384,8 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     call->forward(*std::move(channel), std::move(options));
   }
 
-  // One connection serves all calls until another manager leads.
+  // Returns a channel to the leader at `address`. The channel is cached, and serves all calls until
+  // another manager leads.
   Result<std::shared_ptr<Channel>> ChannelTo(const std::string& address) {
     {
       const std::lock_guard lock(mutex_);
@@ -401,8 +403,8 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     return channel;
   }
 
-  // Compares the address, so that a late refusal from the former leader does not drop the
-  // connection to the new leader.
+  // Drops the cached connection, but only if it leads to `address`. Otherwise a late refusal from
+  // the former leader would drop the connection to the new leader.
   void ForgetChannel(const std::string& address) {
     const std::lock_guard lock(mutex_);
     if (address != address_) return;

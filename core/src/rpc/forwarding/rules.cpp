@@ -63,9 +63,9 @@ bool NeverArrived(const Status& outcome) {
          cause != Cause::kConnectionLost;
 }
 
-// The error makes other managers retry at the next leader. Its wording matters: our earlier
-// releases retry after the refusal of a second redirect, and a Docker Engine retries if an error
-// contains "is closing".
+// If another manager has forwarded the call, the error must make that manager retry at the next
+// leader. Our earlier releases retry if they get the error of CheckNotForwarded, and a Docker
+// Engine retries if an error contains "is closing". So this error combines the two.
 Status ManagerStops(const CallContext& call) {
   const Status second_hop = CheckNotForwarded(call.metadata());
   if (second_hop.ok()) return {Code::kUnavailable, kStoppingMessage};

@@ -58,7 +58,7 @@ struct ConnectionLimit::State {
     std::vector<LogField> fields = {{"listener", listener}, {"error", why}};
     if (!host.empty()) fields.push_back({"peer", host});
     fields.push_back({"repeated", std::to_string(std::exchange(suppressed, 0))});
-    // Without a host, the listener itself has failed.
+    // An empty host means that the listener itself has failed, which deserves a warning.
     host.empty() ? logger.Warn(message, std::move(fields)) : logger.Notice(message, fields);
   }
 

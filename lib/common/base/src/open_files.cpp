@@ -25,7 +25,8 @@ std::optional<rlimit> OriginalOpenFileLimit() {
   const char* text = std::getenv(kOriginalSoftLimit);
   rlimit limit{};
   if (text == nullptr || getrlimit(RLIMIT_NOFILE, &limit) != 0) return std::nullopt;
-  // Somebody may have lowered the limit since.
+  // Somebody may have lowered this process's limit since it was raised. Never give a child more
+  // than the current limit.
   const rlim_t original = std::strtoull(text, nullptr, 10);
   if (original >= limit.rlim_cur) return std::nullopt;
   return rlimit{original, limit.rlim_max};

@@ -28,7 +28,7 @@ Async<Status> AsyncScope::Run(Async<Status> work, Spawned::iterator entry) {
     status = Status(Code::kInternal, exception.what());
   }
   if (!status.ok()) logger_.Warn("work in the background failed", {{"error", status.message()}});
-  // A coroutine cannot destroy itself while it runs.
+  // Erase the entry in a later callback, because a coroutine cannot destroy itself while it runs.
   loop_->Post(Bind(std::weak_ptr(spawned_), [this, entry] {
     if (!closed_) spawned_->erase(entry);
   }));

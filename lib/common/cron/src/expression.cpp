@@ -128,7 +128,8 @@ std::optional<absl::Time> Expression::NextEveryHour(absl::Time after,
     return info.pre > after ? info.pre : info.post;
   }
   if (!now_will_repeat) return std::nullopt;
-  // The clock goes back before the next match.
+  // The clock goes back before the next match is reached. So search again from the local time to
+  // which the clock is set back.
   const auto match = NextMatch(CivilMinute(zone.At(here.trans).cs));
   if (!match) return std::nullopt;
   return zone.At(CivilSecond(*match)).post;

@@ -7,7 +7,8 @@
 namespace swarm::templates {
 namespace {
 
-// Messages are stored and sent, so they do not repeat long texts in full.
+// Truncates a long text for an error message, because such messages are stored and sent to other
+// nodes.
 std::string Shortened(std::string text) {
   constexpr std::size_t kLongest = 1000;
   if (text.size() <= kLongest) return text;
@@ -151,7 +152,8 @@ Status Evaluator::Range(const Action& action, const Value& dot) {
   return {};
 }
 
-// The pipeline has declared its variables; each iteration gives them values.
+// Runs one iteration of a range: assigns `key` and `value` to the variables of the range's
+// pipeline, and then runs the body.
 Status Evaluator::Iterate(const Action& action, const Value& key, const Value& value) {
   const Action::Branch& branch = action.branches.front();
   const std::size_t scope = variables_.size();

@@ -51,7 +51,8 @@ void Formatter::Pad(std::string_view text) {
   if (flags.minus) Fill(missing);
 }
 
-// Pads numbers, whose text already has any leading zeros.
+// Pads with spaces, even if the flag "0" is set. This is for numbers, whose text already has any
+// leading zeros.
 void Formatter::PadWithSpaces(std::string_view text) {
   const bool zero = std::exchange(flags.zero, false);
   Pad(text);

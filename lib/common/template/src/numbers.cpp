@@ -65,7 +65,7 @@ std::string Hexadecimal(double value, std::optional<std::int64_t> precision) {
 }
 
 std::string Rounded(double value, std::chars_format form, std::int64_t precision) {
-  // No double has more digits after the point, or more than 309 before it.
+  // A double has at most this many digits after the point, and at most 309 digits before it.
   constexpr std::int64_t kMostDigits = 1100;
   const auto digits = static_cast<int>(std::min(precision, kMostDigits));
   std::string text(static_cast<std::size_t>(kMostDigits) + 400, '\0');

@@ -30,9 +30,10 @@ struct Integer {
 // Returns the number with its sign, prefix and leading zeros, but not padded with spaces. `verb` is
 // one of b d o O x X.
 std::string IntegerText(Integer value, std::string_view verb, const Flags& flags);
-// U+0061, or U+0061 'a' if the character is wanted and can be shown.
+// Returns a text such as "U+0061". If `with_character` is true and the character can be shown, the
+// text is "U+0061 'a'".
 std::string CodePointText(std::uint64_t value, std::size_t digits, bool with_character);
-// The result always has a sign. `verb` is one of v b g G x X f F e E.
+// Formats a floating-point number, always with a sign. `verb` is one of v b g G x X f F e E.
 std::string RealText(double value, std::string_view verb, const Flags& flags);
 
 }  // namespace swarm::templates

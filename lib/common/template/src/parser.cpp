@@ -152,7 +152,8 @@ class Parser : private PipelineReader {
     return read;
   }
 
-  // {{template "name" pipeline}}, and the same with "block", which must have a pipeline.
+  // Reads the name and the pipeline of {{template "name" pipeline}} or {{block "name" pipeline}}.
+  // Only `template` may omit the pipeline.
   Status Call(std::string_view where, Action* action) {
     action->kind = Action::Kind::kTemplate;
     action->offset = PeekNonSpace().offset;

@@ -124,7 +124,7 @@ Result<Pipeline> PipelineReader::ReadPipeline(std::string_view where, Kind end) 
   return out;
 }
 
-// "$x :=", "$x =", and for ranges "$x, $y :="
+// Reads the variables at the start of a pipeline: "$x :=", "$x =", or in a range "$x, $y :=".
 Status PipelineReader::Declarations(std::string_view where, Pipeline* out) {
   while (PeekNonSpace().kind == Kind::kVariable) {
     Token variable = Take();

@@ -19,7 +19,7 @@ constexpr std::size_t kKeyIdBytes = 16;
 constexpr std::size_t kStreamHeaderBytes = crypto_secretstream_xchacha20poly1305_HEADERBYTES;
 constexpr std::size_t kTagBytes = crypto_secretstream_xchacha20poly1305_ABYTES;
 constexpr std::size_t kSizeBytes = 4;
-// Far more than a manager sends at once.
+// The size limit of one BackupPiece. The pieces that a manager sends are far smaller.
 constexpr std::size_t kMaxPieceBytes = std::size_t{16} << 20U;
 
 using StreamState = crypto_secretstream_xchacha20poly1305_state;

@@ -65,7 +65,7 @@ Status Salvage(Runtime& runtime, const Options& options, const Logger& log) {
   return Status::Ok();
 }
 
-// state.json, the list of managers, exists only once the node has been a member.
+// A node has been a member of a cluster if it has state.json, the file that lists the managers.
 Status CheckMayCreateGroup(FileSystem& files, const Options& options) {
   if (HasOtherLog(files, options)) {
     return {Code::kFailedPrecondition,

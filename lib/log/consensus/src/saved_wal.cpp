@@ -70,7 +70,7 @@ Status SavedWal::Write(const wal::StorageOptions& options, const NodeInfo& node,
   Membership membership;
   membership.members[self.raft_id()] = self;
   // The log's ID is stored as a special entry among the removed members (see membership.h). The
-  // former members are not listed, because that would make them discard their logs.
+  // former members are not listed as removed, because they would then discard their logs.
   membership.removed.insert(membership.NextLogId(runtime_.clock().Now()));
 
   SWARM_RETURN_IF_ERROR(wal::CreateStorage(runtime_.files(), options, self.SerializeAsString()));

@@ -290,7 +290,7 @@ class Description {
     if (services::IsInternalLabel(label)) return;
     if (const services::DerivedLabel* derived = services::FindDerivedLabel(label))
       return lines_.push_back(DerivedLabelLine(*derived, difference));
-    // In a service, the key `labels` is for the containers.
+    // In Compose, `labels` holds the containers' labels, and `deploy.labels` the service's own.
     const bool of_service = !hints_.service.empty() && difference.field.starts_with("annotations.");
     lines_.push_back(EntryLine(of_service ? "deploy.labels" : "labels", label, difference));
   }
@@ -326,7 +326,8 @@ class Description {
     found->second.*side = std::move(element);
   }
 
-  // Joins the removal and the addition of one source into one change. The removal becomes empty.
+  // If one element was removed and another was added with the same source, such as a volume with a
+  // new target, joins the two into one change. The entry of the removal is left empty.
   void PairMovedElements() {
     std::map<std::string, Element*> removed;
     for (auto& [identity, change] : elements_) {

@@ -39,7 +39,8 @@ void ClearOutages(pb::NodeDescription* node) {
 
 bool IsStranded(const Task& task, const pb::Node& node) {
   if (task.status.state >= pb::STARTING || !HasOutage(node.description())) return false;
-  // A global service with the restart condition `none` would not recreate the task, so it waits.
+  // A global service with the restart condition `none` would not recreate the task. So such a task
+  // does not count as stranded, and waits for its executor.
   const bool global = task.slot == 0 && !(task.extras && task.extras->has_job_iteration);
   const bool once =
       task.spec->has_restart() && task.spec->restart().condition() == pb::RestartPolicy::NONE;

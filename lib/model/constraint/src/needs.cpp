@@ -83,8 +83,8 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
     return found != nullptr ? std::string_view(*found) : std::string_view();
   };
   name_ = label(kExecutorLabel);
-  // A Docker Engine worker would ignore these labels. It might, for example, open a port on every
-  // address.
+  // A task with one of the following labels needs a node that runs swarmd. A Docker Engine worker
+  // would ignore the labels, and might, for example, open a port on every address.
   const std::string_view privileged = label(privileges::kPrivilegedLabel);
   no_network_ = privileges::HasNoNetwork(spec);
   if (const std::string_view value = label(domains::kLabel); !value.empty()) {
@@ -171,7 +171,7 @@ bool AwaitsDefaultExecutor(const Task& task) {
 
 std::string DriverOf(const pb::Network& network) {
   if (!network.driver_state().name().empty()) return network.driver_state().name();
-  // The allocator has not seen the network yet.
+  // The allocator has not set the driver yet, so derive it from the specification.
   const std::string& driver = network.spec().driver_config().name();
   if (driver == "cni") return driver + "/" + network.spec().annotations().name();
   return driver.empty() ? "overlay" : driver;

@@ -42,7 +42,8 @@ bool GossipsOnlyOnLoopback(const Node& node) {
   return HasLabel(node, kMembersLabel) && IsOwnMachine(LabelOf(node, kMembersLabel));
 }
 
-// Nodes of older releases lack kTriedLabel, so they do not report when they have measured.
+// Whether the node has measured its paths. Nodes of older releases lack kTriedLabel, so they count
+// as having measured as soon as they have kFaultsLabel.
 bool HasMeasured(const Node& node) {
   return HasLabel(node, kTriedLabel) ? !LabelOf(node, kTriedLabel).empty()
                                      : HasLabel(node, kFaultsLabel);
@@ -194,7 +195,7 @@ class ReportBuilder {
     return true;
   }
 
-  // The node must have measured.
+  // Adds the node's measurements to the report. Call it only if HasMeasured is true for the node.
   void ReadResults(const Node& node) {
     ++report_.measured;
     int path_mtu = 0;
@@ -241,9 +242,9 @@ class ReportBuilder {
     }
   }
 
-  // If a task does not even answer its own node, drops the reports of other nodes about that port.
-  // For any other task that a node cannot reach, adds a fault between the two nodes, unless they
-  // have one already.
+  // If a node cannot reach its own task at a port, drops the reports of other nodes that cannot
+  // reach that node's task at that port. For each remaining report about another node's task, adds
+  // a fault between the two nodes, unless the report already has such a fault.
   void DropDuplicatePortFaults() {
     std::set<std::pair<const Node*, std::uint16_t>> own;
     for (const FailingPort& one : report_.failing_ports) {

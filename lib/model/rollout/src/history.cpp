@@ -51,7 +51,7 @@ std::vector<std::string> ReleaseChanges(const Release& before, const Release& af
     const pb::ServiceSpec to = ComparedPart(spec);
     if (!DiffServices(from, to, network_names).empty()) {
       std::vector<std::string> lines = DescribeChanges(from, to, network_names);
-      // HaveSameServices relies on a line for every difference.
+      // Always add a line, because HaveSameServices takes an empty result to mean "no change".
       if (lines.empty()) lines.emplace_back("only internal settings changed");
       for (const std::string& line : lines) out.push_back(absl::StrCat(name, ": ", line));
     }
@@ -191,13 +191,15 @@ const Release* DefaultTarget(const Releases& releases) {
   if (releases.empty()) return nullptr;
   const Release& newest = releases.Get(releases.size() - 1);
   const bool converged = newest.state() == Release::CONVERGED;
-  // If an unfinished rollback is repeated, keep its target rather than the release it was undoing.
+  // If the newest release is an unfinished rollback, another rollback gets the same target. It must
+  // not return to the release that the unfinished rollback was undoing.
   const Release* restored =
       newest.origin() == Release::ROLLBACK ? NumberedRelease(releases, newest.target()) : nullptr;
   if (restored != nullptr && !converged && restored->state() == Release::CONVERGED) return restored;
-  // A release that changed only a migration counts as a step, although a rollback cannot undo it.
-  // Otherwise the rollback would undo the release before it. A rollback keeps the migrations of the
-  // release that it undoes, so its target stands in for it.
+  // A release that changed only a migration counts as different, although a rollback cannot undo
+  // the migration. Otherwise the rollback would skip one release too many. Migrations are compared
+  // with `current`. If the newest release is a rollback, `current` is its target, because a
+  // rollback keeps the migrations of the release that it undoes.
   const Release& current = restored != nullptr ? *restored : newest;
   // If the newest release has converged or is an update under way, prefer a target that differs in
   // more than replicas. If it has failed, any converged release will do.

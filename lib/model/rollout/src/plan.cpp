@@ -18,7 +18,8 @@ std::string ModeName(const pb::ServiceSpec& spec) {
   return spec.has_global() ? "global" : "replicated";
 }
 
-// A node uses a new registry login at its next pull, so a change of the login replaces no task.
+// Whether the change replaces the service's tasks. A change of the registry login does not, because
+// a node simply uses the new login at its next pull.
 bool ConcernsTasks(const FieldChange& change) {
   return (change.field.starts_with("task.") || change.field.starts_with("endpoint.")) &&
          !change.field.starts_with("task.container.pull_options.");

@@ -41,7 +41,8 @@ std::multimap<PortKey, PortHolder> PortHolders(const Services& all) {
   return out;
 }
 
-// Services may share a port in mode host, because their tasks can go to different nodes.
+// Adds an error if two services of the stack publish the same port. That is allowed only if both
+// use mode host, because their tasks can then go to different nodes.
 void CheckPortsWithinStack(ServicePlan* plan) {
   std::map<PortKey, std::pair<const ServiceStep*, bool>>
       first;  // the bool is true for mode ingress
@@ -168,7 +169,7 @@ void PlanPorts(const Services& all, ServicePlan* plan) {
         } else if (own || (!holder.ingress && !IsIngressPort(port))) {
           if (!own || step.action != Action::kReplace) continue;
         } else if (!handled.insert(holder.service).second) {
-          // A range of ports gets only one dependency or one error.
+          // This holder was handled for an earlier port. Add no second dependency or error.
         } else if (steps.contains(holder.service) && !holder.assigned) {
           step.needs.push_back({steps.at(holder.service), false, true});
         } else {

@@ -54,7 +54,8 @@ pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const pb::S
     return spec;
   const std::string pinned = image + "@" + service.image_digest();
   spec.mutable_task()->mutable_container()->set_image(pinned);
-  // With this label, the next deployment by any client follows the tag again.
+  // Put the digest into the label too, as if the Compose file had named it. The next deployment by
+  // any client then sees that the file has no digest, and follows the tag again.
   (*spec.mutable_annotations()->mutable_labels())[kImageLabel] = pinned;
   return spec;
 }
@@ -68,8 +69,9 @@ bool WriteSameData(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   });
 }
 
-// Describes each path at which `then` writes to other data than `now` does. An automatic rollback
-// has no data plan, and the next deployment would return to files that are outdated by then.
+// Returns a warning for each writable mount whose source differs between `now` and `then`, the
+// specification that the rollback restores. A rollback copies no data, so the present source misses
+// all later writes, and is outdated when a deployment mounts it again.
 std::vector<std::string> ReturningMounts(const pb::ServiceSpec& now, const pb::ServiceSpec& then) {
   const auto holds_data = [](const pb::Mount& mount) {
     return !mount.readonly() && !mount.source().empty();
@@ -94,9 +96,9 @@ std::vector<std::string> ReturningMounts(const pb::ServiceSpec& now, const pb::S
   return out;
 }
 
-// A rollback moves no data, so folders keep their present node. After a restore, the project's
-// folders may be on another node than before. The service's label for each mounted folder has the
-// value NODE:/PATH.
+// Makes the mount labels and constraints in `kept` name the node that has each mounted folder now.
+// A restore may have moved the project's folders to another node since the target release, and a
+// rollback moves no data back. A mount label's value is NODE:/PATH.
 void KeepNodeOfFolders(const pb::ServiceSpec& now, pb::ServiceSpec* kept) {
   for (auto& [key, value] : *kept->mutable_annotations()->mutable_labels()) {
     const auto present = now.annotations().labels().find(key);
@@ -167,7 +169,8 @@ pb::ServiceSpec EarlierSpec(pb::ServiceSpec kept, const pb::Service* stored) {
       now.annotations().labels().contains("swarm.autoscale.max") && now.has_replicated()) {
     *kept.mutable_replicated() = now.replicated();
   }
-  // Mark the digest as tried, or the plugin image-updates would roll out the same image again.
+  // Mark the digest that is being rolled back as tried. Otherwise the plugin image-updates would
+  // roll out that image again.
   const std::string digest = DigestIn(now.task().container().image());
   if (labels.contains("swarm.image-updates") && !digest.empty() &&
       digest != DigestIn(kept.task().container().image())) {
@@ -221,8 +224,9 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
         plan.spared[name] = kRunsOnce;
         continue;
       }
-      // It has become a server since, which must not outlive the rollback. Creating a job again
-      // would repeat a migration, so such a server counts as a service that was added later.
+      // The service ran once in the target release, but keeps running now, and the rollback must
+      // end that. If it was a job, creating the job again would repeat a migration. So treat the
+      // service as if it had been added after the target release.
       if (jobs::RunsOnce(service->spec())) {
         stored.insert(std::move(found));
         continue;

@@ -101,7 +101,8 @@ void Rollout::Begin(int index) {
   if (!nodes_[index].adopted_id.empty()) return OnStored(index, nodes_[index].adopted_id);
   for (const Stored& orphan : step.displaces()) QueueRemoval(orphan);
   for (const Stored& orphan : step.predecessors()) {
-    // A service that is only stopped keeps its anonymous volumes for a rollback.
+    // An atomic release stops the service instead of removing it, so that the service still has its
+    // anonymous volumes if the release is rolled back.
     if (plan_.atomic() && !removed_.contains(orphan.id())) {
       writes_.push_back({.kind = Write::Kind::kStop, .stored = orphan, .must_read = true});
     } else {

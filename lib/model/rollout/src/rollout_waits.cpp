@@ -52,7 +52,8 @@ void Rollout::Watch(int index, const std::string& id) {
       !unchanged && (step.action() != api::ReleasePlan::UPDATE || IsJob(step.spec()));
   Tracker::Options options{.most_failures = plan_.max_failures(), .fresh = fresh};
   if (unchanged) options.unchanged_version = step.stored().spec_version();
-  // The user of an atomic release wants a version that soon crashes to be rolled back.
+  // An atomic release must be rolled back if the new version crashes soon after its start. So keep
+  // monitoring the tasks if the manager ends the update as soon as they are healthy.
   options.monitors = plan_.atomic() && !unchanged && !fresh &&
                      reasons::EndsWhenHealthy(step.spec().task(), step.spec().update());
   waits_.emplace(id, Wait{index, Tracker(options)});

@@ -24,8 +24,9 @@ Rollout::Call ControlCall(const char* method, Request request) {
 bool IsAlreadyWritten(const api::ReleasePlan::Step& step, const pb::Service& service) {
   if (service.id() != step.stored().id()) return true;
   if (service.spec_version().index() == step.stored().spec_version()) return false;
-  // A new version proves nothing, because the autoscaler also changes it. So compare the
-  // specifications. A job counts as written in any case, because it must never run twice.
+  // A new version does not prove the write, because the autoscaler also changes the version. So
+  // compare the specifications. A job with a new version always counts as written, because it must
+  // never run twice.
   return IsJob(service.spec()) || SameMeaning(service.spec(), step.spec());
 }
 

@@ -18,7 +18,8 @@ using Update = pb::UpdateStatus;
 // How long a state must last, so that a task that fails right after its start does not count as
 // running.
 constexpr Duration kSettleTime = std::chrono::seconds(2);
-// The same for Options::monitors. It equals the default of `update_config.monitor`.
+// Replaces kSettleTime if Options::monitors is set. It equals the default of
+// `update_config.monitor`.
 constexpr Duration kMonitorTime = std::chrono::seconds(5);
 // The grace period for a starting task that is unhealthy. A first start often takes a little longer
 // than its health check allows.
@@ -107,7 +108,8 @@ void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
       if (current) ++failures_[name];
     }
     if (last == nullptr || options_.most_failures == 0) continue;
-    // Only the newest task counts. On a drained node, an older task runs while its successors fail.
+    // The slot counts as running only if its newest task runs. During a drain, an older task keeps
+    // running while its successors fail.
     const TaskTime newest = tasks.front()->created_at;
     const bool runs = std::ranges::any_of(tasks, [&](const Task* task) {
       return task->status.state == pb::RUNNING && task->created_at == newest &&
@@ -121,11 +123,12 @@ void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
   counts_failures_ = true;
 }
 
-// A service may be healthy again after the command's update was paused or rolled back. The command
-// has failed all the same.
+// Records a failure if the command's update was paused or rolled back. The command has then failed,
+// even if the service is healthy again.
 void Tracker::CheckUpdateStatus(const pb::Service& service, const Verdict& verdict) {
   const Update::UpdateState state = service.update_status().state();
-  // The update's own message comes last, because it has only the failed task's ID, not its error.
+  // Use the update's own message only as a last resort, because it has the failed task's ID but not
+  // the task's error.
   std::string why = latest_failure_;
   const TaskPtr& task = verdict.task;
   if (why.empty() && verdict.progress == State::kPaused && task && !task->status.err.empty())

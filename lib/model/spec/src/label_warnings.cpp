@@ -46,7 +46,8 @@ const OwnLabel* FindOwn(std::string_view key) {
   return nullptr;
 }
 
-// If several plugins read the label, returns the entry that needs the oldest set of defaults.
+// Returns the label's entry in `known`, or null. If several plugins read the label, returns the
+// entry that needs the oldest set of defaults.
 const Listed* FindListed(const LabelList& known, std::string_view key, Listed::Place place) {
   const Listed* out = nullptr;
   for (const Listed& one : known.labels()) {

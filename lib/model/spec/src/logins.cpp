@@ -30,7 +30,8 @@ Result<std::string> LoginFromDockerConfig(std::string_view config, const std::st
   if (logins == file.end() || !logins->is_object()) return std::string();
   for (const auto& [key, entry] : logins->items()) {
     if (RegistryOfAddress(key) != registry || !entry.is_object()) continue;
-    // An entry has the same fields as a service's login, and they are all strings.
+    // An entry has the same fields as a service's login, so the same parser can read it. Those
+    // fields are all strings, so drop any other values first.
     nlohmann::json texts = nlohmann::json::object();
     for (const auto& [name, value] : entry.items()) {
       if (value.is_string()) texts[name] = value.get<std::string>();
@@ -47,7 +48,8 @@ Result<std::string> LoginFromDockerConfig(std::string_view config, const std::st
 Result<std::string> CredentialHelperOf(std::string_view config, const std::string& registry) {
   const auto file = base::ParseJson(config);
   std::string name = TextOfMember(file, "credsStore");
-  // An empty entry means that the login is in the file.
+  // The registry's entry in "credHelpers" overrides "credsStore". An empty entry means that no
+  // helper is used, and the login is in the file itself.
   if (const auto own = file.find("credHelpers"); own != file.end() && own->is_object()) {
     for (const auto& entry : own->items()) {
       if (RegistryOfAddress(entry.key()) == registry) name = TextOfMember(*own, entry.key());

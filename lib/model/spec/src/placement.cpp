@@ -81,7 +81,8 @@ std::string IgnoredImageWarning(const pb::ServiceSpec& spec, const NodeList& ign
          ". If you want a process, give it the label swarm.executor=process";
 }
 
-// The text is empty if the service runs as its user will expect.
+// Returns a warning if no allowed node has the service's executor or network drivers, or if a node
+// would ignore the image. Otherwise the warning's text is empty.
 PlacementWarning WarningAboutNodes(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
   const std::string nowhere = "no node can run it yet; missing: ";
   const ExecutorNeed need = NeedOf(spec, cluster);

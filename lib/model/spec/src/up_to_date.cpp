@@ -52,8 +52,8 @@ bool FitsTask(const pb::TaskSpec& wanted, const Task& task, const pb::Node* node
                                               Comparable(*task.spec, has_image));
 }
 
-// A task keeps the labels that its service had when the task was created. A task that waits for a
-// node because of those labels has to be replaced when they change.
+// Whether the task has no node yet, and its service's labels now ask for another kind of executor.
+// A task keeps the labels that its service had when the task was created, so it has to be replaced.
 bool WaitsForAnotherExecutor(const pb::Service& service, const Task& task) {
   using constraint::ExecutorNeed;
   return task.status.state < pb::ASSIGNED &&
@@ -90,7 +90,8 @@ bool HasPortsOfDomains(const pb::Service& service, const Task& task) {
   }
   const mesh::MeshPorts own = mesh::MeshPortsOf(*task.endpoint);
   if (std::ranges::includes(own, ports)) return true;
-  // The allocator may not have seen the newest specification yet.
+  // The allocator may not have seen the newest specification yet, so compare only the ports that
+  // the specification still names.
   return std::ranges::all_of(domains::TargetsOf(service.spec()), [&](std::uint16_t target) {
     return !ports.contains(target) || (own.contains(target) && own.at(target) == ports.at(target));
   });

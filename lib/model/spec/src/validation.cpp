@@ -36,7 +36,8 @@ Status CheckData(std::string_view data, const std::string& word, std::size_t lim
 constexpr std::array<std::string_view, 6> kBuiltInDrivers = {"overlay", "bridge", "macvlan",
                                                              "ipvlan",  "host",   "cni"};
 
-// Other drivers are plugins of engines, which a manager without an engine cannot look up.
+// Returns the error for a driver that is not built in. Such a driver is a plugin of a Docker
+// Engine, and a manager without an engine cannot look it up.
 Status UnsupportedPluginError(const std::string& name) {
   return Invalid("plugin " + name + " not supported");
 }

@@ -108,7 +108,8 @@ class StoreMonitor final : public Monitor {
     if (watched) NotifySoon();
   }
 
-  // For a moment, the tally may have a commit that views do not show yet.
+  // Whether the tally has counted a commit that the store's views do not show yet. That lasts only
+  // for a moment.
   bool ViewLags() const { return store_.Read()->index() < counted_index_; }
 
   // Records which services need a new verdict. Call this before the event is applied to the tally.

@@ -31,7 +31,8 @@ void InsertOrErase(std::set<TaskPtr, Order>& tasks, const TaskPtr& task, bool ad
 
 const std::string& ContainerOf(const Task& task) { return task.status.container->container_id; }
 
-// Docker Engines choose the IDs of their containers. Our own executors use the task's ID.
+// Whether the ID of the task's container is not derived from the task's ID. Docker Engines choose
+// the IDs of their containers, whereas our own executors use the task's ID.
 bool HasForeignContainer(const Task& task) {
   return task.status.container && !ContainerOf(task).empty() &&
          !ContainerOf(task).ends_with(task.id);

@@ -29,15 +29,16 @@ constexpr std::array kStateNames = {"failing",  "paused",  "degraded", "updating
 
 // How many of a service's newest failed tasks are examined.
 constexpr std::size_t kMaxFailuresRead = 8;
-// More are examined if the service lacks tasks and none is starting, because an older failure may
-// be the cause.
+// The higher limit that applies if the service lacks tasks and no task is starting, because an
+// older failure may then be the cause.
 constexpr std::size_t kMaxFailuresReadIfStalled = 1000;
 // A slot is in a crash loop if it has three failures within kCrashLoopSeconds, or two of which the
 // last is at most kLastFailureSeconds old.
 constexpr std::int64_t kCrashLoopSeconds = 600;
 constexpr std::int64_t kLastFailureSeconds = 120;
-// A crash loop is over once a task has run this long. After three failures, the task must also have
-// outlived the last failed task by this much, or a slow loop would mostly seem over.
+// A crash loop is over once a task has run this long. After three failures, the task must run this
+// much longer than the last failed task did. Otherwise a loop whose tasks crash only after a while
+// would seem to be over most of the time.
 constexpr std::int64_t kStableSeconds = 45;
 
 bool HasFailed(pb::TaskState state, bool of_job, const pb::TaskSpec& spec,
@@ -144,8 +145,9 @@ class Judgement {
     return static_cast<std::uint64_t>(std::ranges::count_if(tasks_.live_by_node, is_up));
   }
 
-  // A task that differs only in placement stays if its node meets the new constraints. Such tasks
-  // are not counted as outdated, because only one example task per definition is examined.
+  // Whether the task would be up to date if it had the service's current placement. Such a task
+  // stays if its node meets the new constraints. Only one example task per definition is examined,
+  // so the nodes are not checked, and none of these tasks is counted as outdated.
   bool DiffersOnlyInPlacement(Task task) const {
     auto spec = std::make_shared<pb::TaskSpec>(*task.spec);
     *spec->mutable_placement() = service_.spec().task().placement();
@@ -157,7 +159,8 @@ class Judgement {
     return now_ - std::min(std::max<std::int64_t>(TaskTimestamp(task).seconds, 0), now_);
   }
 
-  // Failures of earlier definitions or iterations say nothing about the current tasks.
+  // Whether the task belongs to the service's current definition, or to a job's current iteration.
+  // The failures of other tasks say nothing about the current tasks.
   bool IsCurrent(const Task& task) const {
     if (is_job_)
       return IterationOf(task).value_or(0) == service_.job_status().job_iteration().index();
@@ -208,12 +211,14 @@ class Judgement {
     out_.reason = rest.empty() ? summary : summary + ": " + rest;
   }
 
-  // A global service's counts do not show empty slots, so any of its nodes may lack a task.
+  // Whether a slot may lack a task. This is always true for a global service, whose counts do not
+  // show the nodes that lack a task.
   bool HasEmptySlot() { return is_global_ || tasks_.live + counts().completed < counts().wanted; }
 
   void FindFailure() {
     if (!tasks_.unplaced.empty()) Blame(*tasks_.unplaced.begin());
-    // An update that continues after failures leaves the tasks that it could not replace.
+    // An update that continues after failures completes even if it could not replace some tasks.
+    // Those outdated tasks then count as missing.
     const bool given_up = service_.update_status().state() == pb::UpdateStatus::COMPLETED;
     const std::uint64_t reached = is_job_ ? counts().completed : counts().running;
     // A global service always counts as lacking tasks: only its failures show which nodes have
@@ -288,8 +293,8 @@ class Judgement {
     return "run `swarmctl service restart " + service_.spec().annotations().name() + "`";
   }
 
-  // `last` is the newest failure of its slot. `lacks` says whether the service may have fewer tasks
-  // than it wants.
+  // Updates the verdict from the history of one slot, whose newest failed task is `last`. `lacks`
+  // says whether the service may have fewer tasks than it wants.
   void JudgeSlot(const TaskPtr& last, bool lacks) {
     const SlotHistory slot = HistoryOf(*last);
     const int loop_threshold = AgeOf(*last) <= kLastFailureSeconds ? 2 : 3;
@@ -297,8 +302,8 @@ class Judgement {
         now_ - AgeOf(*last) - std::max<std::int64_t>(last->created_at.seconds, 0), 0,
         kCrashLoopSeconds);
     const bool stable = slot.uptime >= kStableSeconds + (slot.recent_failures > 2 ? lifetime : 0);
-    // The stable task may also be an earlier task, whose successors failed until a drain was
-    // cancelled.
+    // `done` means that any crash loop is over. The stable task may be older than the failures: its
+    // successors may have failed until a drain was cancelled.
     const bool done = (slot.recovered && !slot.live) || (stable && !slot.waits);
     if (slot.recent_failures >= loop_threshold && !done) Blame(last, /*in_loop=*/true);
     // While a task of an earlier definition serves the slot, report the pause and not the failure.

@@ -21,7 +21,8 @@ namespace {
 
 constexpr std::size_t kMagicBytes = 4;
 constexpr std::string_view kGzipMagic = "\x1f\x8b\x08";
-// 512 MiB, as in Docker. libarchive cannot be told to go beyond 128 MiB.
+// Allows zstd windows of up to 512 MiB, as Docker does. libarchive is not used for zstd, because
+// its limit of 128 MiB cannot be raised.
 constexpr int kLargestZstdWindowLog = 29;
 
 // A zstd stream may also begin with a skippable frame.
@@ -95,7 +96,8 @@ class Gzip final : public Decompressor {
     return result;
   }
 
-  // A file may have many members. Whatever else follows them is ignored, as gzip does.
+  // Reads the header of the next gzip member (a file may hold several compressed streams in a row).
+  // Returns false if no member follows. Other data after the last member is ignored, as gzip does.
   bool BeginMember() {
     if (!file_.Peek(kGzipMagic.size()).starts_with(kGzipMagic)) return false;
     isal_inflate_init(&state_);
@@ -111,8 +113,9 @@ class Gzip final : public Decompressor {
     return true;
   }
 
-  // With crc_flag, ISA-L would check the trailer. But before 2.32 it then ends a member too early
-  // on arm64, if a block ends just behind the output buffer.
+  // Checks the member's checksum and size. ISA-L could do that itself if crc_flag were set. But
+  // with that flag, versions before 2.32 end a member too early on arm64 if a block ends just
+  // behind the output buffer.
   void CheckTrailer() {
     // ISA-L has buffered up to 64 bits of input. Skip those that pad the last block to a whole
     // byte; the trailer begins after them.

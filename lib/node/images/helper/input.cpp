@@ -64,7 +64,8 @@ void TarReader::OpenAt(std::int64_t position) {
   };
   archive_read_support_format_tar(archive_);
   archive_read_support_format_empty(archive_);
-  // Otherwise some versions take files whose names begin with "._" for metadata of macOS.
+  // Turn off "mac-ext". With it, some versions of libarchive treat files whose names begin with
+  // "._" as metadata of macOS.
   archive_read_set_format_option(archive_, "tar", "mac-ext", nullptr);
   if (archive_read_open(archive_, this, nullptr, feed, nullptr) != ARCHIVE_OK) FailToRead(archive_);
 }

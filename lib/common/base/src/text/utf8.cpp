@@ -7,7 +7,8 @@
 namespace swarm::text {
 namespace {
 
-// `rune` is a result of gotext::FirstRune. A real U+FFFD has three bytes, and so is not broken.
+// Whether `rune`, a result of gotext::FirstRune, is an invalid byte. An invalid byte decodes as
+// U+FFFD. So does a real U+FFFD, but that has three bytes.
 bool IsBroken(std::string_view rune) {
   return rune.size() == 1 && gotext::DecodeRune(rune) == gotext::kReplacement;
 }

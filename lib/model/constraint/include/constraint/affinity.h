@@ -18,9 +18,8 @@ struct Affinity {
   bool required = false;
   // The text for the error of a waiting task.
   std::string reason{};
-  // The nodes to avoid: other slots of the service are tied to them, and need all the replicas that
-  // `max_replicas` allows there.
-  // Sorted.
+  // The IDs of the nodes to avoid, sorted. Other slots of the service are tied to these nodes, and
+  // need all the replicas that `max_replicas` allows there.
   std::vector<std::string> reserved{};
   // If true, the plugin is still querying nodes and has no answer yet. The task waits without an
   // error.
@@ -38,9 +37,9 @@ class PlacementAffinity {
   static constexpr const char* kRole = "placement-affinity/1";
 
   virtual ~PlacementAffinity() = default;
-  // Unless the answer is empty, the scheduler asks again when a resource, the cluster, a service or
-  // a node has changed, or a task is given up. It always asks again in the transaction that assigns
-  // the task.
+  // Returns the nodes to which the task is tied. Unless the answer is empty, the scheduler asks
+  // again when a resource, the cluster, a service or a node has changed, or a task is given up. The
+  // scheduler always asks again in the transaction that assigns the task.
   virtual Affinity AffinityOf(const Task& task, const Reader& store) const noexcept = 0;
   // Called in the transaction that gives the task its node. It may add labels to the task.
   virtual Status OnAssigned(Task& task, Transaction& tx) const noexcept = 0;

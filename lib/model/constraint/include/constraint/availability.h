@@ -23,7 +23,8 @@ struct Outage {
 };
 
 bool HasOutage(const pb::NodeDescription& node);
-// An empty `executor` stands for the node's default.
+// Returns why the executor is unavailable on the node, or nothing if the node reports no such
+// outage. An empty `executor` stands for the node's default executor.
 std::optional<Outage> OutageOf(const pb::NodeDescription& node, std::string_view executor);
 void ClearOutages(pb::NodeDescription* node);
 

@@ -21,8 +21,8 @@ inline constexpr std::string_view kAgentVersionLabel = "swarm.agent-version";
 // Returns the number of the cluster's set of defaults, or 1 if `cluster` is null.
 int DefaultsOf(const pb::Cluster* cluster);
 int DefaultsOf(const Reader& store);
-// For use on a node. `node` is the copy that the agent receives from its manager and passes to
-// Executor::Configure.
+// Like the overload above, for code that runs on a node and has no cluster object. `node` is the
+// copy that the agent receives from its manager and passes to Executor::Configure.
 int DefaultsOf(const pb::Node& node);
 
 // Sets the labels that select the defaults of a new cluster. `version` comes from the YAML file of

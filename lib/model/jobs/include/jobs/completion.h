@@ -6,7 +6,8 @@
 
 namespace swarm::jobs {
 
-// Unlike a restart policy, a label can be added and removed without replacing the running tasks.
+// Such a service has this label with the value "true". A label is used instead of a restart policy,
+// because a label can be added and removed without replacing the running tasks.
 inline constexpr const char* kMayCompleteLabel = "swarm.may-complete";
 // Most servers exit with 0 when they are stopped. A task that was stopped from outside is not
 // complete, so it gets this error despite its exit code.

@@ -14,10 +14,11 @@ namespace swarm::mesh {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// All addresses in 127.77.0.0/16 lead to the same tasks. The proxy switches to another address
-// twice a second, which makes it open new connections. So it reuses no connection to a task that
-// left the load balancer a second ago. A connection to 127.76.X.Y goes, if possible, to the task
-// whose ingress address ends with X.Y.
+// The loopback addresses at which mesh ports are published. The subnet has two halves:
+// - All addresses in 127.77.0.0/16 lead to the same tasks. The proxy switches to another address
+//   twice a second, which makes it open new connections. So it reuses no connection to a task that
+//   left the load balancer a second ago.
+// - A connection to 127.76.X.Y goes, if possible, to the task whose ingress address ends with X.Y.
 inline constexpr std::string_view kMeshSubnet = "127.76.0.0/15";
 
 // The range from which mesh ports are allocated.

@@ -23,8 +23,8 @@ inline constexpr std::string_view kEncryptionOn = "on";
 
 // Returns nothing if the setting is absent. Traffic is then not encrypted.
 std::optional<bool> EncryptionSetting(const pb::ClusterSpec& spec);
-// For use on a node. Returns nothing if the leader has sent no setting; the node then keeps its
-// current behaviour.
+// Reads the setting from the copy of a node that its agent gets. Returns nothing if the leader has
+// sent no setting; the node then keeps its current behaviour.
 std::optional<bool> EncryptionSetting(const pb::Node& node);
 // Writes the cluster's setting into the copy of a node that its agent gets.
 void SetEncryptionSetting(std::optional<bool> setting, pb::Node* node);

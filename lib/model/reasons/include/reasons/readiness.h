@@ -27,8 +27,9 @@ inline bool HasHealthCheck(const pb::TaskSpec& spec) {
   const auto& test = spec.container().healthcheck().test();
   return !test.empty() && test.Get(0) != "NONE";
 }
-// Whether an update is complete as soon as its last task is healthy. It is not if the user has set
-// the monitoring period, or has chosen what a failure during that period does.
+// Whether an update is complete as soon as its last task is healthy. The result is false if the
+// tasks have no health check, if the user has set the monitoring period, or if the user has changed
+// how failures during that period are handled.
 inline bool EndsWhenHealthy(const pb::TaskSpec& spec, const pb::UpdateConfig& config) {
   return HasHealthCheck(spec) && !config.has_monitor() &&
          config.failure_action() == pb::UpdateConfig::PAUSE && config.max_failure_ratio() == 0;

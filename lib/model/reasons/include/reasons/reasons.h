@@ -26,8 +26,9 @@ inline constexpr const char* kStartedMessage = "started";
 inline constexpr const char* kClosedPortPrefix = "it accepts no connection on port ";
 // The message of a RUNNING task that its agent has restarted by itself.
 inline constexpr std::string_view kRestartedPrefix = "restarted ";
-// The message of a RUNNING task whose executor is no longer configured. The task's error is then
-// current. In other running tasks, an error is left over from an operation that was retried.
+// The message of a RUNNING task whose executor is no longer configured. With this message, the
+// task's error describes a current problem. Without it, the error of a running task is usually left
+// over from an operation that was retried.
 inline constexpr std::string_view kExecutorMissingMessage = "executor missing";
 // The message of a task in the state SHUTDOWN that stopped because its machine shut down.
 inline constexpr std::string_view kNodeShutDownMessage = "node shut down";
@@ -50,7 +51,8 @@ inline constexpr std::string_view kSilentWriter = ") on a silent node";
 inline constexpr std::string_view kUpdateWaits = "; waiting for a node for ";
 }  // namespace markers
 
-// `ended_by_kill` is true if the OOM kill terminated the task, and not only one of its processes.
+// Returns the error of a task in which the kernel has killed a process for lack of memory.
+// `ended_by_kill` is true if that OOM kill terminated the task, and not only one of its processes.
 // The kernel counts OOM kills over the task's whole life, so an OOM kill is taken as the cause only
 // if the task exited by SIGKILL.
 inline std::string OutOfMemoryError(int exit_code, bool ended_by_kill) {
@@ -178,7 +180,8 @@ inline std::string WithWaitingTask(std::string_view message, std::string_view ta
 
 // The suffixes of the status messages of nodes that are down, but whose tasks may still run.
 inline constexpr std::string_view kSilenceSuffix = "; its tasks are kept until others serve";
-// If most nodes become unreachable at once, the leader's own link may be at fault.
+// The suffix used if most nodes become unreachable at once. The leader's own network link may then
+// be at fault.
 inline constexpr std::string_view kMassLossSuffix =
     "; most nodes fell silent at once, so its tasks are kept until other nodes can take them";
 inline constexpr std::string_view kReturnedMessage =

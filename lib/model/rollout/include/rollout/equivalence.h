@@ -15,7 +15,8 @@ std::string FamiliarImage(std::string_view image);
 // Returns one spelling for all specs that mean the same. It is for comparing and showing only.
 pb::ServiceSpec Canonical(pb::ServiceSpec spec);
 
-// An image with a digest differs from an image with another digest, or without a digest.
+// Whether the two specifications mean the same. An image's digest counts: an image with a digest
+// differs from the same image with another digest or without a digest.
 bool SameMeaning(const pb::ServiceSpec& a, const pb::ServiceSpec& b);
 
 // Prepares `wanted` as an update of `stored`, so that tasks are replaced exactly if they would

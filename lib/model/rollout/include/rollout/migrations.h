@@ -13,7 +13,8 @@ namespace swarm::rollout {
 // The direct dependencies of each service, by its name.
 using MigrationNeeds = google::protobuf::Map<std::string, api::ServiceNames>;
 
-// Every dependency in the plan must name one of the plan's steps.
+// Returns the direct dependencies of each service in the plan. Every dependency must name one of
+// the plan's steps.
 MigrationNeeds DirectNeedsOf(const api::ReleasePlan& plan);
 // Returns `names` and all services that they need, directly or not.
 std::set<std::string> WithNeeds(std::set<std::string> names, const MigrationNeeds& needs);

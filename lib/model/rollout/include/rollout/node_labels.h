@@ -1,5 +1,6 @@
-// Tasks keep the labels that their service had when they were created. So a deployment raises
-// `force_update` if it changes a label that nodes act on.
+// Compares the service labels that nodes act on. A task keeps the labels that its service had when
+// the task was created. So a deployment that changes such a label must raise `force_update`, which
+// replaces the tasks.
 // Threading: [any]; a pure function.
 #pragma once
 

@@ -36,7 +36,8 @@ std::string StackOf(const Object& object) {
   return found == labels.end() ? "" : found->second;
 }
 
-// The job of `swarmctl run` has a stack's label for access control, but is not a service of it.
+// A job of `swarmctl run` does not count as a service of the stack. It has the stack's label only
+// for access control.
 inline bool IsServiceOf(const std::string& stack, const pb::Service& service) {
   return StackOf(service) == stack && !jobs::IsOneOff(service.spec());
 }

@@ -36,7 +36,8 @@ inline std::string HostnameToInherit(const Task& task) {
   return (is_of_engine ? reported : task.id).substr(0, kDefaultHostnameLength);
 }
 
-// Does nothing if `hostname` is empty, or if the service sets a hostname.
+// Stores `hostname` in the task's label. Does nothing if `hostname` is empty, or if the service
+// sets a hostname.
 inline void InheritHostname(const std::string& hostname, Task* task) {
   if (hostname.empty() || !task->spec->container().hostname().empty()) return;
   auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());

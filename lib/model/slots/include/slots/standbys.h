@@ -50,7 +50,8 @@ inline const std::string& KeptTaskOf(const Task& standby) {
   return standby.extras->annotations.labels().at(kStandbyLabel);
 }
 
-// A task that never restarts gets no standby. Without a restart policy, every task is restarted.
+// Whether the restart condition is `none`. Such a task gets no standby. A task without a restart
+// policy is always restarted.
 inline bool NeverRestarts(const pb::TaskSpec& spec) {
   return spec.has_restart() && spec.restart().condition() == pb::RestartPolicy::NONE;
 }

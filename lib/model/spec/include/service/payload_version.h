@@ -17,7 +17,8 @@
 
 namespace swarm::services {
 
-// These labels hold the name of which the object is a version, and the time of its last deployment.
+// kVersionOfLabel holds the name that all versions of the object share. kDeployedLabel holds the
+// time at which this version was last deployed.
 inline constexpr const char* kVersionOfLabel = "swarm.version-of";
 inline constexpr const char* kDeployedLabel = "swarm.version-deployed";
 

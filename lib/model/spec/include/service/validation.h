@@ -15,7 +15,7 @@ inline constexpr const char* kPredefinedLabel = "com.docker.swarm.predefined";
 
 // The name of a service or network is a DNS label that may also contain "_".
 Status CheckName(std::string_view name);
-// This applies to the names of configs too.
+// Checks the name of a secret or of a config.
 Status CheckSecretName(std::string_view name);
 
 Status CheckSecretData(std::string_view data);

@@ -60,7 +60,8 @@ struct ServiceTasks {
   std::uint64_t all = 0;
   std::uint64_t live = 0;
   std::uint64_t waiting = 0;
-  // Counts only tasks without a slot. During an update, a node has two such tasks for a while.
+  // The number of live tasks on each node, counting only tasks without a slot, such as those of a
+  // global service. During an update, a node has two such tasks for a while.
   std::map<std::string, std::uint64_t> live_by_node;
   CountsByState states = {};
   std::map<std::optional<std::uint64_t>, StatusCounts> iterations;

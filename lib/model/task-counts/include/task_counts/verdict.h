@@ -68,8 +68,9 @@ struct Verdict {
   TaskPtr unready = nullptr;   // a task that is alive, but unhealthy or with its port closed
 };
 
-// Examines only the slots of the few newest failures, however many tasks the service has. `view`
-// must provide the nodes, and the tasks by slot and by node.
+// Returns the verdict on the service's health. It examines only the slots of the few newest
+// failures, however many tasks the service has. `view` must provide the nodes, and the tasks by
+// slot and by node.
 Verdict Judge(std::shared_ptr<const pb::Service> service, const Tally& tally, const View& view,
               WallTime now);
 // Adds a notice of the plugin local-volumes to the verdict. Only that plugin knows where a slot's
@@ -79,7 +80,8 @@ void AddVolumeNotice(const swarmd::v1::VolumeNotice& notice, Verdict* verdict);
 inline bool IsJob(const pb::ServiceSpec& spec) {
   return spec.has_replicated_job() || spec.has_global_job();
 }
-// Also true for a task that has exited with 0 but was meant to keep running.
+// Whether the task has failed or was rejected, or has exited with 0 although it was meant to keep
+// running.
 bool HasFailed(const Task& task);
 bool HasFailed(const pb::Task& task);
 // The reason shown for a task that has exited with 0, and so has no error.

@@ -10,7 +10,8 @@
 
 namespace swarm::attachment {
 
-// A machine whose kernel does not answer. This rules out a busy machine and a restarting swarmd.
+// A machine whose kernel does not answer. A machine that is only busy, or whose swarmd is
+// restarting, is not reported, because its kernel still answers.
 struct SilentMachine {
   std::string address;
   SteadyTime since;  // the machine has been unreachable since this time, or longer

@@ -22,9 +22,9 @@ inline constexpr std::string_view kLoggedPrefix = "swarm.logged.";
 
 using Messages = std::map<std::string, std::string, std::less<>>;  // by the condition's name
 
-// Sets the condition's label, or removes it if `message` is empty. A description without an engine
-// is left unchanged, because the scheduler would take an empty engine for an engine without
-// plugins.
+// Sets the condition's label, or removes it if `message` is empty. A description without the field
+// `engine` is left unchanged. Setting a label would create that field, and the scheduler would then
+// assume that the node has an engine without plugins.
 inline void SetLabel(std::string_view name, std::string_view message,
                      docker::swarmkit::v1::NodeDescription* node) {
   if (!node->has_engine()) return;
