@@ -56,7 +56,8 @@ constexpr std::string_view kServiceLabels =
     // CheckReach, CheckNearLabel and CheckDomains check the labels below.
     "swarm.executor swarm.privileged swarm.devices swarm.gpus swarm.docker-socket "
     "swarm.volumes.near swarm.domain swarm.backup.dump swarm.backup.check";
-// This label would let a deployer read, through the autoscaler, metrics that it may not read.
+// These labels are not allowed by default. swarm.autoscale.query would let a deployer use the
+// autoscaler to read metrics that the deployer may not see.
 constexpr std::string_view kAdminLabels = "swarm.autoscale.query";
 // CheckVersionLabels checks the last two labels.
 constexpr std::string_view kPayloadLabels =
@@ -64,9 +65,10 @@ constexpr std::string_view kPayloadLabels =
 
 using VolumeDrivers = std::vector<std::pair<std::string, pb::Driver>>;  // by Owner::name
 
-// Collects the values of one spec that a deployer may not set. A service may keep each such value
-// as many times as its stored spec has it, so the text of a value must include every setting that
-// limits the access it gives.
+// Collects the values of one spec that a deployer may not set. A service may keep such a value as
+// many times as its stored spec has it. The values are compared as texts, so a value's text must
+// include every setting that limits its access. Otherwise a deployer could loosen that setting
+// unnoticed.
 struct RefusedValues {
   const Viewpoint& from;
   const Message& root;
@@ -103,7 +105,8 @@ struct RefusedValues {
 
 constexpr const char* kLeaveOut = "leave it out, or ask an administrator to set it";
 
-// Returns false for the labels that swarmd writes and trusts: no permission allows them.
+// Returns whether a permission can allow this reserved label. No permission allows the labels that
+// swarmd writes and trusts.
 bool CanBePermitted(const std::string& label) {
   const bool is_ours = std::ranges::any_of(services::OwnLabels(), [&label](const auto& own) {
     return services::CoversLabel(own.key, label);
@@ -138,7 +141,8 @@ void CheckContainerLabels(const pb::ContainerSpec& container, RefusedValues& out
   CheckReservedLabels(container.labels(), kServiceLabels, out);
 }
 
-// Nodes and the leader identify the owner of a volume by its labels.
+// Refuses reserved labels and the label of another team's stack, because nodes and the leader
+// identify the owner of a volume by its labels.
 void CheckVolumeLabels(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
   CheckReservedLabels(volume.labels(), "", out);
   const auto stack = volume.labels().find(kStackLabel);
@@ -147,7 +151,8 @@ void CheckVolumeLabels(const pb::Mount::VolumeOptions& volume, RefusedValues& ou
   }
 }
 
-// A network share is mounted with the node's identity, so it may hold the data of any stack.
+// Returns the permission that the driver needs if it mounts a network share. A share is mounted
+// with the node's identity, so it may expose the data of any stack.
 std::optional<privileges::Asked> AskedByShare(const pb::Driver& driver) {
   const auto type = driver.options().find("type");
   if (type == driver.options().end() || !MatchesAnyWord("nfs nfs4 cifs smb3 ceph", type->second)) {
@@ -284,8 +289,8 @@ void CheckSysctls(const pb::ContainerSpec& container, RefusedValues& out) {
   }
 }
 
-// Options without a driver name go to the default log driver, whose options may name sockets and
-// files of the node.
+// Refuses all but harmless log options if no log driver is named. The options then go to the
+// default log driver, for which they may name sockets and files of the node.
 void CheckLogOptions(const pb::TaskSpec& task, RefusedValues& out) {
   if (!task.log_driver().name().empty()) return;
   for (const auto& [key, value] : task.log_driver().options()) {
@@ -374,7 +379,8 @@ void CheckPublishedPort(const pb::PortConfig& port, RefusedValues& out) {
   out.RequirePermission({privileges::Kind::kPort, number}, where, number);
 }
 
-// A port without a number is published too, but Walk would not visit its unset `published_port`.
+// Checks each port here instead of in Walk, which skips unset fields. A port whose `published_port`
+// is unset is published too.
 void CheckPublishedPorts(const pb::EndpointSpec& endpoint, RefusedValues& out) {
   out.path += ".published_port";
   for (const pb::PortConfig& port : endpoint.ports()) CheckPublishedPort(port, out);
@@ -422,7 +428,8 @@ void CheckDomains(const pb::ServiceSpec& service, RefusedValues& out) {
   }
 }
 
-// Checks the value of a field of `owner`. On adapts a check that takes a concrete message type.
+// Checks the value of a field of `owner`. The template `On` below makes a ValueCheck from a
+// function that takes a concrete message type.
 using ValueCheck = void (*)(const Message& owner, RefusedValues& out);
 
 template <class Owner, void (*Check)(const Owner&, RefusedValues&)>

@@ -148,8 +148,8 @@ Status CheckOwnedCount(const Caller& caller, std::size_t used, std::size_t added
 CallOptions OwnerCallOptions() {
   CallOptions options;
   options.timeout = std::chrono::seconds(30);
-  // Make the calls in the node's name. Deployers cause them, so their records must not take the
-  // space in the audit log that belongs to the local socket's user.
+  // Make the calls in the node's name, not as the local socket's user. Deployers cause these calls,
+  // and must not be able to use up that user's space in the audit log.
   NameCaller({Caller::Kind::kNode, "", "@", "", Role::kAdmin}, &options.metadata);
   return options;
 }

@@ -28,7 +28,8 @@ constexpr std::string_view kWellKnownImages =
     "redis redmine registry ruby rust sha256 solr sonarqube telegraf tomcat traefik ubuntu valkey "
     "varnish vault wordpress zookeeper ";
 
-// Returns true for placeholders whose values have no `_` or cannot be chosen by the service.
+// Returns whether a template placeholder is harmless in a volume's name: its value either has no
+// `_`, or cannot be chosen by the service.
 bool IsPlainPlaceholder(std::string_view action) {
   return action == ".Task.Slot" || action == ".Task.ID" || action == ".Service.ID" ||
          action == ".Node.ID" || action == ".Node.Hostname";
@@ -92,10 +93,12 @@ class SharedNames {
   std::optional<std::vector<std::vector<std::string>>> grants_;
 };
 
-// Using a name with an administrator's permission does not make a stack its owner.
+// Derives the owner of a volume that has none from the `stack` that uses it. A stack does not
+// simply get a volume that is named after another stack, because it may use that volume only with
+// an administrator's permission. SharedNames decides in that case.
 void AddVolumeUser(const std::string& volume, const std::string& stack, SharedNames& shared,
                    OwnerTable* table) {
-  // No deployer can claim a name without `_` or with an overlong fixed part.
+  // Skip a name without `_` or with an overlong fixed part, because no deployer can claim it.
   if (!volume.contains('_') || FixedPart(volume).size() > kLongestName) return;
   if (table->owners.contains(volume)) return;
   table->owners[volume].stack =

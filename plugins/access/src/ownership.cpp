@@ -144,7 +144,9 @@ std::string Ownership::StackOfVolume(const std::string& volume, const std::strin
     if (!MayBeSameVolume(volume, pattern)) continue;
     if (!from_.caller.Sees(entry.stack)) return "";
     if (!owner.empty() || IsPattern(volume)) continue;
-    // The text after the fixed part may complete the name of a stack that was created later.
+    // The volume inherits the pattern's owner, unless its name is reserved for another stack. That
+    // can happen if the text after the fixed part completes the name of a stack that was created
+    // later. An owner that an administrator has set always applies.
     if (entry.SetByAdministrator() ||
         volume.find('_', FixedPart(pattern).size()) == std::string::npos ||
         ReservingStackOf(volume, entry.stack).empty()) {

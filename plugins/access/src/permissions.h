@@ -17,8 +17,9 @@ class GrantPolicy final : public privileges::Policy {
  public:
   enum class Purpose : unsigned char {
     kDeploying,
-    // A deployer who may change a service may also exec into its tasks, even if they use a network
-    // that only another deployer of the stack is permitted to use.
+    // For calls that enter a task, such as exec. A deployer who may change a service may enter its
+    // tasks, even if they use a network that only another deployer of the stack is permitted to
+    // use.
     kEntering,
   };
   // `rules` may be null.

@@ -284,7 +284,7 @@ Status OverLimit(const std::string& grant, const std::string& resource, double w
                  const std::string& network) {
   const quota::Resource& kind = *quota::FindResource(resource);
   const std::string amount = quota::Text(kind, wanted);
-  // The size of an archive is not known until its upload is complete.
+  // Say "at least" for images, because an archive's size is unknown until its upload is complete.
   const bool at_least = resource == kImages;
   // Not ResourceExhausted: clients take that code to mean an oversized message, or they retry.
   return {Code::kFailedPrecondition,

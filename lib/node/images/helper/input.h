@@ -26,7 +26,7 @@ class Input {
   // Returns the next bytes, which are valid until the next call. They are whole tar blocks, except
   // at the end of the input. After the end, the result is empty.
   std::string_view Next();
-  // Reads the rest, and returns the digest of everything.
+  // Reads the remaining bytes, and returns the digest of the whole uncompressed input.
   std::string Digest();
 
  private:

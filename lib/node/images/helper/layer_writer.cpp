@@ -271,7 +271,7 @@ void LayerWriter::CopyLowerFolder(const std::string& path) {
 // The set is sorted, so a folder becomes opaque before the whiteouts inside it are looked up.
 void LayerWriter::ApplyWhiteouts() {
   for (const std::string& path : whiteouts_) {
-    // A link has since replaced the whiteout's folder.
+    // Skip the whiteout if a later entry has replaced one of its parent folders by a symbolic link.
     if (WithRealParent(path) != path) continue;
     const mode_t type = TypeAt(path);
     if (type == S_IFDIR) MakeOpaque(path);

@@ -36,7 +36,8 @@ std::size_t DecompressedSize(int file) {
 void PackFile(archive* tar, const std::string& name, const std::string& path) {
   const base::Fd file(Check(open(path.c_str(), O_RDONLY | O_CLOEXEC), "open", path));
   if (HasZstd(file.get())) {
-    // Engine 20.10 cannot read zstd. The header needs the size, so the file is read twice.
+    // Decompress the file, because Docker Engine 20.10 cannot read zstd. The tar header needs the
+    // uncompressed size, so the file is read twice.
     WriteHeader(tar, name, DecompressedSize(file.get()));
     lseek(file.get(), 0, SEEK_SET);
     Input input(file.get());

@@ -88,8 +88,10 @@ Result<ImagePtr> ReadImage(const Blobs& blobs, const std::string& manifest) {
     return Status(Code::kInvalidArgument,
                   "its manifest and its configuration name different numbers of layers");
   }
-  // Unlike in OCI, the first chain id is hashed too. Otherwise an image could name the chain id of
-  // another image's top layer as its base, or unpack a layer under such an id.
+  // A chain id is the hash of a layer's digest and the chain id below it. In OCI, the base layer's
+  // chain id is its plain digest, but here it is hashed too. Otherwise an image could give the
+  // chain id of another image's top layer as the digest of its base layer, and so reuse that layer
+  // or unpack other files under its id.
   std::string chain;
   for (const std::string& diff_id : out.configuration.diff_ids) {
     chain = registry::DigestOf(chain.append(" ").append(diff_id));
@@ -117,7 +119,8 @@ Contents ReadContents(const Blobs& blobs, const std::string& digest) {
     }
     const auto image = ReadImage(blobs, next.digest);
     if (!image.ok() || !std::ranges::all_of((*image)->layers, is_here)) continue;
-    // Prefer the index's platform, because nodes choose an image by it.
+    // Prefer the platform that the index states to the platform in the image's configuration,
+    // because nodes choose an image by the index.
     const std::string name = ListedName(
         next.platform.architecture.empty() ? (*image)->configuration.platform : next.platform);
     if (name.empty() || !out.platforms.emplace(name, *image).second) continue;
@@ -233,8 +236,8 @@ std::vector<ImageInfo> Catalog::List() const {
   for (const auto& [manifest, entry] : images_) {
     const auto has_several = [](const auto& index) { return index.second.platforms.size() > 1; };
     if (std::ranges::any_of(entry.contents, has_several)) {
-      // List each index separately. They differ in the images for other nodes, and a release may
-      // need any of them.
+      // List each nameless index separately. Two indexes may share this node's image and differ in
+      // the images for other platforms, and a stack's release may need either index.
       for (const std::string& index : entry.indexes) {
         if (!named.contains(index)) out.push_back(DescribeNameless(entry, index));
       }
@@ -313,7 +316,8 @@ Status Catalog::Add(const ImagePtr& image, const std::vector<std::string>& index
   {
     const std::lock_guard lock(mutex_);
     if (const auto present = names_.find(full_name); present != names_.end()) {
-      // A name that is loaded on this node must be the newest, whatever other nodes' clocks say.
+      // A load on this node must replace the existing name. So make it newer than that name, whose
+      // time may come from another node's clock.
       if (name.loaded_here)
         name.named_at = std::max(name.named_at, present->second.named_at + Duration(1));
       new_name = Replaces(name, present->second);

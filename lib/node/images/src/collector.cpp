@@ -34,7 +34,8 @@ std::uint64_t Collector::Sweep() {
   std::uint64_t bytes = 0;
   {
     const std::lock_guard sweeping(sweeping_);
-    // The pins are read first, because an image enters the catalog before its pins end.
+    // Read the pins before the catalog. A new image enters the catalog before its pins end, so in
+    // this order its files are found in at least one of the two.
     std::unique_lock lock(mutex_);
     std::set<std::string> needed(pinned_.begin(), pinned_.end());
     lock.unlock();

@@ -185,7 +185,7 @@ Result<Platform> ParsePlatform(std::string_view text) {
 }
 
 std::string ListedName(Platform platform) {
-  // All platforms of an image must fit into a node's report.
+  // The length is limited because a node's report must hold the names of all platforms of an image.
   constexpr std::size_t kLongestName = 20;
   if (platform.os != "linux" || platform.architecture.empty()) return "";
   if (platform.architecture == "arm64" && platform.variant == "v8") platform.variant.clear();
@@ -218,7 +218,7 @@ Result<Manifest> ParseManifest(std::string_view text) {
   if (version != 2) return Malformed("it is not a schema 2 manifest");
   Manifest out;
   out.is_index = json.contains("manifests");
-  // Tools would disagree about what such a document means.
+  // Refuse an ambiguous document: some tools would read it as an index, and others as a manifest.
   if (out.is_index && json.contains("layers"))
     return Malformed("it is both an index and a manifest");
   const Json& entries = read.Array(json, out.is_index ? "manifests" : "layers");
@@ -277,7 +277,7 @@ Result<Descriptor> ChooseManifest(const std::vector<Descriptor>& entries, const 
       best = &entry;
       best_rank = *rank;
     }
-    // Attestations have the platform unknown/unknown.
+    // Leave attestations, which have the platform unknown/unknown, out of the error message.
     if (entry.platform.os != "unknown") others.insert(entry.platform.ToString());
   }
   if (best != nullptr) return *best;

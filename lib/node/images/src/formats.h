@@ -61,7 +61,7 @@ struct Manifest {
 Result<Manifest> ParseManifest(std::string_view text);
 // Returns an OCI manifest. The same arguments give the same bytes on every node.
 std::string WriteManifest(const Descriptor& config, const std::vector<Descriptor>& layers);
-// Returns an OCI index, which is as reproducible as a manifest.
+// Returns an OCI index. The same arguments give the same bytes on every node.
 std::string WriteIndex(const std::vector<Descriptor>& manifests);
 // Returns the entry of an index that suits the machine best. If none does, returns
 // FailedPrecondition with the available platforms.

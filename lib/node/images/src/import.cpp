@@ -214,7 +214,8 @@ class Importer {
     for (std::size_t i = 0; i < out.image->layers.size(); ++i) {
       const Descriptor& layer = out.image->layers[i];
       SWARM_RETURN_IF_ERROR(Adopt(layer.digest));
-      // Only uncompressed layers are checked here. The others are checked when they are unpacked.
+      // Compare an uncompressed layer, recognized by tar's magic "ustar", with its digest in the
+      // configuration. Compressed layers are compared when they are unpacked.
       SWARM_ASSIGN_OR_RETURN(const std::string magic, parts_.blobs.Read(layer.digest, 257, 5));
       if (magic == "ustar" && layer.digest != out.image->configuration.diff_ids[i]) {
         return BadArchive("layer " + std::to_string(i + 1) +

@@ -151,7 +151,8 @@ std::uint64_t Layers::KeepOnly(const std::set<std::string>& chain_ids,
     const std::lock_guard lock(mutex_);
     layers_.erase(id);
   }
-  // Sync first, so that after a crash no record points to a half-removed folder.
+  // Make the removal of the records durable before their folders are deleted, so that after a crash
+  // no record points to a half-removed folder.
   if (folders.empty() || !disk_.files().SyncDirectory(disk_.Path("layers")).ok()) return 0;
   to_delete.insert(to_delete.end(), folders.begin(), folders.end());
   return bytes;

@@ -135,7 +135,8 @@ Result<ImagePtr> Pull::Obtain(Target target) {
   target.name.manifest = image->manifest;
   if (!recorded || request_.platforms.size() > 1)
     SWARM_RETURN_IF_ERROR(parts_.catalog.Add(image, indexes, request_.full_name, target.name));
-  // The image is kept even if it is refused, so that the next task does not download it again.
+  // This check comes after the image was added to the catalog. So a refused image is kept, and the
+  // next task does not download it again.
   if (foreign) {
     const auto layers = parts_.layers.PathsOf(image->chain_ids);
     if (layers && HasOnlyForeignPrograms(*layers)) return refusal();
@@ -198,7 +199,8 @@ Status Pull::FetchAndUnpackLayers(const Image& image, const std::vector<Source>&
     bytes += layer.size - std::min(layer.size, parts_.blobs.BytesOf(layer.digest));
   }
   if (!missing.empty()) {
-    // An image that can never fit must not cause other images to be collected.
+    // Refuse an image that is larger than the whole disk before collecting, so that no other images
+    // are removed in vain.
     const Disk::Space space = parts_.disk.MeasureSpace();
     if (space.reserve != 0 && bytes > space.used + space.available) {
       return Status(Code::kFailedPrecondition, "its layers have " + Megabytes(bytes) +
@@ -280,7 +282,8 @@ Status Pull::FinishLayer(const Image& image, std::size_t index, Layers::Unpackin
   return result.WithContext("layer " + ShortDigest(digest));
 }
 
-// `blob.size` is a limit. The digest decides whether the blob is complete.
+// Downloads the blob, unless the node has it. `blob.size` is only an upper limit: the digest
+// decides whether the blob is complete.
 Status Pull::FetchBlob(const Descriptor& blob, bool manifest, const std::vector<Source>& sources,
                        const std::stop_token& stop) {
   const auto lock = parts_.downloading.Lock(blob.digest, stop);
@@ -332,7 +335,8 @@ Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
       }
       SWARM_RETURN_IF_ERROR(incoming.error());
       again = again || IsRetryable(result);
-      // Prefer any error from the registry to "no other node has it".
+      // Report the first error, except that any error from the registry replaces a NotFound ("no
+      // other node has it").
       if (why.ok() || (source == Source::kRegistry && why.code() == Code::kNotFound))
         why = std::move(result);
     }

@@ -45,8 +45,9 @@ class Pull : public std::enable_shared_from_this<Pull> {
   // that needs it.
   void AskPeersFor(Peers::Request task);
   std::string Progress() const;
-  // Call it after Run has succeeded. A download thread may hold this object a little longer, and
-  // without this call the image's blobs would survive a removal meanwhile.
+  // Ends the protection of the fetched blobs from collection. Call it after Run has succeeded. The
+  // destructor may come too late, because a download thread may hold this object a little longer.
+  // If the image were removed meanwhile, its blobs would stay on the disk.
   void Unpin() { pins_.clear(); }
   // After Run, these tell which source timed out while the name was resolved.
   bool peers_timed_out() const { return peers_timed_out_; }
@@ -64,7 +65,8 @@ class Pull : public std::enable_shared_from_this<Pull> {
   Result<ImagePtr> Obtain(Target target);
   // Fetches the request's platforms, and returns the platform that suits this node best.
   Result<Platform> FetchPlatforms(Target target);
-  // Follows indexes, which it adds to `indexes`, and fetches the configuration.
+  // Fetches the image's indexes, its manifest for `platform` and its configuration. Appends the
+  // digests of the indexes to `indexes`.
   Result<ImagePtr> FetchDocuments(const Target& target, const Platform& platform,
                                   std::vector<std::string>& indexes);
   Status FetchAndUnpackLayers(const Image& image, const std::vector<Source>& sources);

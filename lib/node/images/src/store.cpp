@@ -131,7 +131,8 @@ class DiskStore final : public Store {
     std::string task(task_id);
     std::string manifest = parts_.catalog.Release(task);
     loop_->Post([this, task = std::move(task), manifest = std::move(manifest)] {
-      // Release again, in case an earlier Acquire has taken its lease in the meantime.
+      // Release again, because an Acquire that was queued on the loop before this function may have
+      // taken a lease for the task since the first release.
       parts_.catalog.Release(task);
       parts_.catalog.PersistRelease(task, manifest);
       for (const std::string& name : {task, std::string(kPrefetchPrefix) + task})
@@ -214,7 +215,8 @@ class DiskStore final : public Store {
       return Status(Code::kInvalidArgument,
                     "the new name " + name + " has a digest; give it a tag");
     }
-    // A pull may collect the image at any moment until its blobs are pinned.
+    // Pin the blobs before looking up the image, because a concurrent pull may collect the image to
+    // make room.
     SWARM_ASSIGN_OR_RETURN(auto blobs, BlobsOf("image@" + info.manifest));
     const auto pin = parts_.collector.Pin(std::move(blobs));
     const std::vector<std::string> indexes = parts_.catalog.IndexesOf(info.manifest);
@@ -307,7 +309,7 @@ class DiskStore final : public Store {
                        [this](const Descriptor& layer) { return parts_.blobs.Has(layer.digest); });
   }
 
-  // `answered` is the name that the pull has resolved, if any.
+  // Handles the end of a pull. `answered` is the name that the pull has resolved, and may be empty.
   void OnPulled(const std::string& key, Pull& pull, const std::string& answered,
                 const Result<ImagePtr>& image) {
     const auto found = jobs_.find(key);
@@ -319,7 +321,8 @@ class DiskStore final : public Store {
       const auto is_over = [now](const auto& entry) { return entry.second <= now; };
       std::erase_if(resolved_until_, is_over);
       std::erase_if(skip_registry_until_, is_over);
-      // Other nodes are still asked meanwhile, because a user may load an image of that name.
+      // Skip only the registry. Other nodes are still asked, because a user may load an image of
+      // that name on one of them.
       if (pull.registry_timed_out()) skip_registry_until_[answered] = now + kReuseAfterTimeout;
       resolved_until_[answered] =
           now + (pull.peers_timed_out() ? kReuseAfterTimeout : parts_.options.reuse_answer_for);

@@ -32,8 +32,8 @@ class Workers {
       : runtime_(runtime), name_(std::move(name)), most_(most), most_per_group_(most_per_group) {}
   ~Workers() { Stop(); }
 
-  // Queues `work`. While a group has `most_per_group` jobs running, jobs of other groups overtake
-  // it.
+  // Queues `work`. It waits while its group has `most_per_group` jobs running, and jobs of other
+  // groups overtake it meanwhile.
   void Run(Function<void()> work, std::string group = "");
   // [blocking] Drops the queued jobs, and waits for the running jobs.
   void Stop();

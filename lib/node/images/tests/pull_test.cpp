@@ -143,7 +143,7 @@ TEST_F(PullTest, ChoosesThePlatformAndKnowsTheImageByItsIndex) {
   EXPECT_THAT(node_.Fetch("b", name_),
               FailsWith(Code::kFailedPrecondition, "only for linux/s390x"));
   Push(server_, "team/app:v1", foreign);
-  // Without an index, the architecture is often only a wrong label.
+  // An image without an index is accepted, because its architecture is often only mislabeled.
   if (geteuid() == 0) {
     EXPECT_THAT(node_.Unpack("b", name_), Succeeds());
   }

@@ -72,7 +72,8 @@ void UnpackEntry(archive* input, archive_entry* entry, archive* disk, const std:
   RefuseOtherKind(entry, path);
   archive_entry_copy_pathname(entry, name.c_str());
   if (const char* original = archive_entry_hardlink(entry)) {
-    // In this format, libarchive would skip the next entries as the link's content.
+    // Refuse a hard link with a size in a pax archive. libarchive would take the following entries
+    // for the link's content, and skip them.
     if (archive_entry_size(entry) > 0 &&
         archive_format(input) == ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE) {
       Fail(Code::kInvalidArgument,
@@ -102,7 +103,8 @@ void UnpackEntry(archive* input, archive_entry* entry, archive* disk, const std:
 void Unpack(const std::string& folder, bool set_owners, std::optional<Owner> owner) {
   if (chdir(folder.c_str()) != 0) Fail(errno, "write into", folder);
   archive* input = OpenInput();
-  // Set no lookup of users by name, because that would load libraries.
+  // Do not set up libarchive's lookup of users by name, because the lookup would load libraries
+  // from the task's files.
   archive* disk = archive_write_disk_new();
   archive_write_disk_set_options(
       disk, ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME | (set_owners ? ARCHIVE_EXTRACT_OWNER : 0));
@@ -110,7 +112,8 @@ void Unpack(const std::string& folder, bool set_owners, std::optional<Owner> own
     archive_entry* entry = nullptr;
     const int result = archive_read_next_header(input, &entry);
     if (result == ARCHIVE_EOF) break;
-    // libarchive warns of names that are not ASCII, and leaves their bytes as they are.
+    // Accept ARCHIVE_WARN. libarchive warns of names that are not ASCII, but leaves their bytes as
+    // they are.
     if (result != ARCHIVE_OK && result != ARCHIVE_WARN) FailToRead(input);
     if (owner) {
       archive_entry_set_uid(entry, owner->uid);

@@ -105,7 +105,7 @@ std::string StartAccess(int connection, AccessRequest request, const Plan& plan,
   return SendMessage(connection, kAccessStarted, ends) ? "" : WithErrno("cannot answer");
 }
 
-// Returns false if the executor closes the connection first.
+// Waits for the process to exit. Returns false if the executor closes the connection first.
 bool AwaitExit(int connection, pid_t process) {
   const base::Fd handle(static_cast<int>(syscall(SYS_pidfd_open, process, 0)));
   pollfd events[] = {{handle.get(), POLLIN, 0}, {connection, POLLIN, 0}};

@@ -42,7 +42,8 @@ void LogShipping::Advance() {
 
 void LogShipping::Finish() {
   const std::int64_t deadline = SteadyNanos() + kLongestFinish;
-  // A log server that has failed gets one more attempt.
+  // Read the pending answers and then clear `failed_`, so that a log server that has failed gets
+  // one more attempt.
   ReadAnswers();
   failed_ = false;
   for (Advance(); !batch_.empty() && !failed_ && SteadyNanos() < deadline; Advance()) {
@@ -120,7 +121,8 @@ void LogShipping::BeforeDeletion(std::uint64_t number) {
     dropped_ += std::ranges::count(piece, '\n');
 }
 
-// Notes are shipped too, so a log server that fails at every line must not cause a note each time.
+// Records a failure of the log server, and notes it in the task's logs. The notes are rate-limited,
+// because they are shipped too: each note could fail and cause the next note.
 void LogShipping::Fail(const std::string& reason) {
   failed_ = true;
   if (failure_noted_ || SteadyNanos() < next_failure_note_) return;
@@ -129,7 +131,8 @@ void LogShipping::Fail(const std::string& reason) {
   log_.Note("the log driver cannot deliver logs: " + reason);
 }
 
-// The note gives the total, because earlier notes are deleted with their files.
+// Notes in the task's logs how many lines were dropped. The note gives the total, because earlier
+// notes may have been deleted with their log files.
 void LogShipping::NoteDropped() {
   if (std::exchange(dropped_noted_, dropped_) == dropped_) return;
   log_.Note("the log driver has dropped " + std::to_string(dropped_) +

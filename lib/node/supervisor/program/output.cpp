@@ -82,7 +82,8 @@ void OutputLog::Record(const char* stream, std::string_view line, bool whole) {
   const std::uint64_t before = size_ + batch_.size();
   if (before > 0 && before + record.size() > limit_) {
     Flush();
-    // Keep the old file if the disk has no space for a new file.
+    // Move on to a new file, unless writes are failing. A full disk has no space for a new file, so
+    // the current file is kept then.
     if (size_ > 0 && lost_ == 0) OpenNext();
   }
   batch_ += record;

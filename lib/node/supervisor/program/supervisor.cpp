@@ -105,7 +105,7 @@ std::string Supervisor::CreateProcess(const std::function<void()>& release_launc
 // The pid file is durable before the command is executed. So no crash can cause a task to start
 // twice.
 std::string Supervisor::Launch(const std::function<void()>& release_launcher) {
-  // An aborted start may have left a process that still waits.
+  // Kill any process that an aborted start has left waiting in the cgroups.
   KillGroups(plan_.control_groups);
   std::vector<std::string> notes;
   if (std::string why = MakeGroups(plan_.control_groups, &notes); !why.empty()) return why;

@@ -24,8 +24,8 @@ using task_io::Waits;
 // A command's children, such as a `tee`, may still write after its exit. A Docker Engine has the
 // same grace period.
 constexpr std::chrono::seconds kOutputGrace{2};
-// A pipe holds at most 1 MiB. Output beyond this, after the grace period, comes from processes that
-// keep running.
+// The most output that is read after the grace period. Each of the two pipes holds at most 1 MiB,
+// so any further output must come from processes that keep running.
 constexpr std::size_t kMostLateBytes = std::size_t{2} << 20;
 constexpr std::size_t kLongestCopyError = 8192;
 
@@ -80,7 +80,8 @@ class ProcessChannel final : public task_io::Channel {
   Result<std::size_t> Send(std::string_view data, Waits& waits) override {
     const ssize_t size = write(ends_[kInput].get(), data.data(), data.size());
     if (size > 0) return static_cast<std::size_t>(size);
-    // Check for a hangup, because a terminal that no process has open any more stays full for ever.
+    // Check for a hangup. Once no process has the terminal open, its input buffer never drains, so
+    // waiting for space would never end.
     pollfd state{ends_[kInput].get(), POLLOUT, 0};
     if (errno != EAGAIN || poll(&state, 1, 0) < 0 || (state.revents & POLLHUP) != 0) {
       return TakesNoInput();

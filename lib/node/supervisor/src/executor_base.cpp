@@ -12,7 +12,8 @@ namespace {
 void TakeParameters(const InstanceContext& context, ProcessOptions* options) {
   const auto* given = dynamic_cast<const ExecutorParameters*>(context.parameters());
   if (!given) return;
-  // Leave the hostname empty if it is the machine's, so that it is read anew and a change shows.
+  // Leave the hostname empty if it equals the machine's. It is then read from the machine each
+  // time, so the node notices when the machine is renamed.
   if (options->hostname.empty() && given->hostname != MachineName()) {
     options->hostname = given->hostname;
   }
@@ -115,7 +116,7 @@ Result<std::unique_ptr<Controller>> ExecutorBase::NewController(
 }
 
 void ExecutorBase::SetNetworkKeys(const std::vector<pb::EncryptionKey>&) noexcept {
-  // The node's networks get the keys from the agent.
+  // There is nothing to do, because the node's networks get the keys directly from the agent.
 }
 
 }  // namespace swarm::supervisor

@@ -21,7 +21,7 @@ namespace {
 using TextMap = std::map<std::string, std::string>;
 
 constexpr std::size_t kLongestLogOption = 1024;
-// A message with these fields still fits into one datagram, and journald takes it.
+// Within these limits, a message with its fields fits into one datagram, and journald accepts it.
 constexpr std::size_t kMostJournalFields = 256;
 constexpr std::size_t kMostJournalBytes = 64 << 10;
 constexpr std::size_t kLongestFieldName = 64;
@@ -53,8 +53,9 @@ std::string JournalFieldName(const std::string& name) {
   return out.erase(0, out.find_first_not_of('_'));
 }
 
-// A service must not pass its logs off as those of another container or a unit. journalctl trusts
-// the fields OBJECT_* and COREDUMP_* from a sender that is root.
+// Returns whether a service may set this journal field. A service must not pass its logs off as
+// those of another container or a systemd unit. That also rules out OBJECT_* and COREDUMP_*, which
+// journalctl trusts if the sender is root.
 bool IsFreeFieldName(const std::string& name) {
   for (const char* prefix :
        {"CONTAINER_ID", "CONTAINER_LOG_", "CONTAINER_PARTIAL_", "COREDUMP", "OBJECT_", "SYSLOG_"}) {

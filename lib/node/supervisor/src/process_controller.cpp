@@ -28,8 +28,9 @@ std::string FormatBytes(std::int64_t bytes) {
                             : std::to_string(bytes) + " bytes";
 }
 
-// Checks the mounts' sources before anything starts, while a missing source still rejects the task.
-// Sources in the task's own folder are created later.
+// Checks that the sources of bind mounts exist. This runs before anything starts, so that a missing
+// source rejects the task. Sources in the task's own folder are skipped, because they are created
+// later.
 Status CheckSources(const std::string& encoded, const std::string& own_folder) {
   const std::optional<Plan> plan = DecodePlan(encoded);
   SWARM_CHECK(plan.has_value(), "the decoded plan must match the encoded plan");
@@ -124,7 +125,8 @@ void ProcessController::OnStart() {
     if (!started.ok()) return Finish(StepResult::Failed(started));
     OnceLaunched([this](const std::string& messages) {
       const ProcessView after = InspectProcess();
-      // The processes of a start that was killed may not have exited yet.
+      // Check for kHungStart too. The processes of a start that the watchdog has killed may not
+      // have exited yet, so the state alone may not show the failure.
       if (after.state == ProcessState::kPrepared || messages == ProcessCore::kHungStart) {
         const std::string why = messages.empty() ? "it exited without an error message" : messages;
         return Finish(Fail("the helper program " + core_->helper() + " failed: " + why));
@@ -242,7 +244,8 @@ Status ProcessController::Launch() {
   const base::Fd client = std::move(client_);
   if (!start_data_) return {Code::kInternal, "the task was started before"};
   SWARM_ASSIGN_OR_RETURN(const std::string plan, CompletePlan());
-  // This file is for package/stop-tasks, which falls back to defaults if the write fails.
+  // Write the stop signal and the grace period for the script package/stop-tasks. A failed write is
+  // ignored, because the script then uses defaults.
   const auto grace = std::chrono::ceil<std::chrono::seconds>(run_settings_.grace).count();
   (void)WriteForAll(folder_.file("stop"),
                     std::to_string(run_settings_.stop_signal) + " " + std::to_string(grace) + "\n");
@@ -368,7 +371,7 @@ StepResult ProcessController::Outcome(const ProcessView& view) {
 }
 
 void ProcessController::Settle(Then then, const ProcessView& view) {
-  // The supervisor is gone, so clean up in its place.
+  // A lost task has no supervisor any more, so kill its processes and remove its cgroups here.
   if (view.state == ProcessState::kLost) KillTask(view.record);
   if (view.state == ProcessState::kLost || then == Then::kRemove) core_->EndGroups(task_id_);
   if (network_) network_->End();

@@ -64,8 +64,9 @@ Status ProcessCore::Start(const std::string& configured_helper, MakeOrphan make_
   make_orphan_ = std::move(make_orphan);
   const char* program = rules_.containers ? "swarm-container" : "swarm-task";
   SWARM_ASSIGN_OR_RETURN(helper_, companion::FindProgram(files_, program, configured_helper));
-  // Tasks that are processes of other users must traverse the folder. Containers need not, and may
-  // leave setuid programs in it, so it is private for them.
+  // Tasks that run as plain processes of other users must be able to traverse the state folder. An
+  // executor of containers makes the folder private: containers need no access, and they may leave
+  // setuid programs in it.
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir, rules_.containers ? 0700 : 0711));
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/tasks", 0711));
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(rules_.state_dir + "/volumes", 0700));
@@ -132,7 +133,8 @@ Status ProcessCore::Launch(const std::string& task_id, const std::string& plan,
                          supervisor::Launch(helper_, FolderOf(task_id), plan, client));
   const auto ended = [this, task_id] { OnHelperEnded(task_id); };
   auto watch = watcher_.Exit(helper.pid, 0, Bind(std::weak_ptr(loop_), weak_from_this(), ended));
-  // If there are too few descriptors for a watch, block instead. A launch takes only a moment.
+  // The watch may fail for lack of descriptors. Then OnHelperEnded blocks the loop until the helper
+  // exits, which takes only a moment.
   if (!watch) loop_->Post(ended);
   auto watched = watchdog_.WatchStart(task_id, helper.pid);
   launching_[task_id] = {std::move(helper), std::move(watch), {}, std::move(watched)};
@@ -193,7 +195,8 @@ std::set<std::string> ProcessCore::FindUnclaimed() {
   return out;
 }
 
-// The sweep repeats, so that a removal that failed or was missed leaks nothing.
+// Removes orphaned tasks and leftover cgroups. The sweep repeats, so that a removal that failed or
+// was missed leaks nothing.
 void ProcessCore::SweepOrphans() {
   const Duration pause = std::max<Duration>(orphans_after_, std::chrono::seconds(1));
   sweep_ = loop_->After(pause, [this] { SweepOrphans(); });
@@ -201,7 +204,8 @@ void ProcessCore::SweepOrphans() {
     logger_.Warn("Removing an orphaned task", {{"task.id", task_id}});
     SweepOrphan(task_id);
   }
-  // Remove only empty cgroups: a node in another mount namespace may have the same suffix.
+  // Remove the cgroups of tasks that have no folder, but kill nothing in them. They may belong to
+  // another node with the same suffix, which runs in another mount namespace.
   for (const std::string& name : rules_.groups.Names(rules_.group_suffix)) {
     if (files_.Exists(FolderOf(name.substr(0, name.size() - rules_.group_suffix.size())))) continue;
     for (const PlanGroup& group : rules_.groups.All(name)) (void)rmdir(group.folder.c_str());

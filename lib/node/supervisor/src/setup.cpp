@@ -111,7 +111,7 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   plan.open_stdin = container.open_stdin();
   plan.output_size = rules.output_size;
   plan.output_files = rules.output_files;
-  // Containers have more log drivers, so their executor sets up the logs.
+  // The executor of containers sets up the logs itself, because it supports more log drivers.
   if (!rules.containers) {
     SWARM_RETURN_IF_ERROR(
         SetUpOutput(task.has_log_driver() ? task.log_driver() : task.spec().log_driver(), &plan));

@@ -115,7 +115,7 @@ Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolde
   // Open the pipe for reading too. The task may stop waiting at any time, and a write to a pipe
   // without a reader raises SIGPIPE.
   const base::Fd gate(open(path.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
-  // Only a missing pipe shows that the command does not wait.
+  // A missing pipe means that the command is not waiting. After any other error, it may be waiting.
   if (!gate && errno != ENOENT) return {Code::kUnavailable, WithErrno("cannot open " + path)};
   if (gate) {
     SWARM_RETURN_IF_ERROR(WriteNameFiles(*task_, networks_, *connected, folder.path()));

@@ -19,7 +19,7 @@ using Figure = std::optional<std::uint64_t>;
 
 // cgroup v1 reports "no limit" as the largest number of pages.
 constexpr std::uint64_t kNoMemoryLimit = std::uint64_t{1} << 62;
-// A task that forks without end must not keep the executor busy.
+// This limit keeps a task that forks without end from keeping the executor busy.
 constexpr std::size_t kMostCountedProcesses = 10'000;
 
 Figure LeadingNumber(std::string_view text) {
@@ -49,7 +49,7 @@ std::string GroupFile(const std::vector<PlanGroup>& groups, const char* name) {
 
 Figure GroupCpu(const std::vector<PlanGroup>& groups) {
   if (const Figure nanos = LeadingNumber(GroupFile(groups, "cpuacct.usage"))) return nanos;
-  // cgroup v1 also has a cpu.stat, but without this key.
+  // Try the cpu.stat of every cgroup, because cgroup v1 also has that file, but without usage_usec.
   for (const PlanGroup& group : groups) {
     const Figure micros = SumAfter(ReadWhole(group.folder + "/cpu.stat"), "usage_usec ");
     if (micros) return *micros * 1000;
@@ -78,7 +78,7 @@ void AddDiskUsage(const std::vector<PlanGroup>& groups, TaskUsage* usage) {
   usage->disk_written_bytes = SumAfter(text, is_v1 ? "Write " : "wbytes=");
 }
 
-// Each thread has its own list of children.
+// Appends the children of the process to `all`. /proc lists them separately for each thread.
 void AddChildren(const std::string& pid, std::vector<std::string>* all) {
   const std::string threads = "/proc/" + pid + "/task/";
   const std::unique_ptr<DIR, int (*)(DIR*)> folder(opendir(threads.c_str()), &closedir);
@@ -90,7 +90,8 @@ void AddChildren(const std::string& pid, std::vector<std::string>* all) {
   }
 }
 
-// The CPU time of an exited process is included in the figures of the parent that reaped it.
+// Sums the usage of the supervisor's descendants. The CPU time of an exited process is included in
+// the figures of the parent that reaped it.
 TaskUsage SumOfDescendants(std::int32_t supervisor) {
   const auto tick = static_cast<std::uint64_t>(1'000'000'000 / sysconf(_SC_CLK_TCK));
   const auto page = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));

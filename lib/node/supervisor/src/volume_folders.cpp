@@ -117,7 +117,8 @@ NodeVolume VolumeFolders::Describe(NodeVolume record) const {
   return record;
 }
 
-// The record comes first, so that the volume never exists without its options.
+// Writes the volume's record before its folder, so that the volume never exists without its
+// options.
 Status VolumeFolders::CreateFolder(const NodeVolume& volume) {
   SWARM_RETURN_IF_ERROR(WriteFirstRecord(volume));
   SWARM_RETURN_IF_ERROR(runtime_.files().CreateDirectory(PathOf(volume.name()), 0755));
@@ -197,7 +198,8 @@ void VolumeFolders::Create(const NodeVolume& volume, Done done) {
                                     usable.message()});
 }
 
-// While the marker file exists, swarm-container copies the image's files over those of the volume.
+// Removes the marker of an unfinished copy of an image's files into the volume. While the marker
+// exists, swarm-container repeats that copy, and overwrites the volume's files.
 Status VolumeFolders::RemoveFillMarker(const std::string& name) {
   const std::string marker = PathOf("." + name + ".incomplete");
   return runtime_.files().Exists(marker) ? runtime_.files().Remove(marker) : Status::Ok();

@@ -27,7 +27,8 @@ class TcpChannel final : public Channel {
  public:
   TcpChannel(Sockets sockets, std::uint16_t port) : sockets_(std::move(sockets)), port_(port) {}
 
-  // A second connect() reports the result of the first.
+  // Each call connects again, because a repeated connect() on a non-blocking socket reports the
+  // result of the attempt that is under way.
   std::optional<Status> Open(Waits& waits) override {
     for (; family_ < sockets_.size(); sockets_[family_++].Reset()) {
       if (Connect() == 0 || errno == EISCONN) {

@@ -57,7 +57,7 @@ class Pump::State : public std::enable_shared_from_this<State> {
  public:
   explicit State(const Clock& clock) : clock_(clock) {}
 
-  // [any] Before Run.
+  // [any] Call it before Run. Returns false on failure.
   bool Prepare() {
     wake_.Reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     return static_cast<bool>(wake_);

@@ -96,7 +96,9 @@ void Link::OnReceived(const Result<std::optional<Payload>>& read) {
   NotifyIfReady();
 }
 
-// Counts periods instead of time, so that a stall of this end is not blamed on the other end.
+// Sends an empty frame in each period, and closes the link if the other end stays silent. The
+// silence is counted in timer periods, not by the clock, so that a stall of this end is not blamed
+// on the other end.
 void Link::ScheduleKeepalive() {
   keepalive_ = loop_.After(
       kKeepalivePeriod, Bind(weak_from_this(), [this] {

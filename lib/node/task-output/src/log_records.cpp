@@ -91,7 +91,7 @@ std::string LogFilePath(const std::string& folder, std::uint64_t number) {
 
 LogPosition FindTail(FileSystem& files, const std::string& folder,
                      const std::vector<std::uint64_t>& numbers, std::uint64_t count) {
-  // A record begins after each newline except the very last.
+  // Count newlines backwards from the end. A record begins after each newline except the very last.
   std::uint64_t newlines = 0;
   for (std::size_t i = numbers.size(); i-- > 0;) {
     const auto file = files.Open(LogFilePath(folder, numbers[i]), {});

@@ -89,8 +89,8 @@ std::map<std::string, Process> ReadProcesses() {
     Process& process = out[folder.filename()];
     process.name = line.substr(begin, end - begin);
     process.parent = words[1];
-    // Ignore the working directory of a person's shell, which is recognised by its terminal, or by
-    // a user who does not own the folder.
+    // Ignore the working directory of a person's shell. A process counts as such a shell if it has
+    // a terminal, or if its user does not own the working directory.
     if (words[4] == "0" && OwnerOf(folder) == OwnerOf(folder / "cwd"))
       AddId(folder / "cwd", &process.used);
     for (const Path& link : EntriesOf(folder / "fd", kDescriptorsPerProcess)) {
@@ -112,7 +112,8 @@ std::map<std::string, Process> ReadProcesses() {
 
 bool IsStartedBySwarmd(const std::map<std::string, Process>& all, const std::string& pid) {
   auto at = all.find(pid);
-  // The list is no atomic snapshot, so the parent links may form a cycle.
+  // Limit the steps. The processes were not read atomically, so their parent links may form a
+  // cycle.
   for (std::size_t left = all.size(); at != all.end() && left > 0; --left) {
     if (at->second.name == "swarmd" || at->second.name.starts_with("swarm-")) return true;
     at = all.find(at->second.parent);

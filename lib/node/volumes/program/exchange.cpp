@@ -78,8 +78,8 @@ class FolderExchange {
     const bool has_mount =
         IsRealFolder(old.Path()) &&
         (MountOf(old.Path()) != MountOf(old.Folder()) || HasMountBelow(old.Path()));
-    // A folder with a mount point is overwritten, and that would follow a link. So the replacement
-    // must be a real folder.
+    // A folder with a mount point is replaced by copying the new files over it. That copy would
+    // follow a symbolic link, so the replacement must be a real folder.
     if (has_mount && !IsRealFolder(fresh.Path())) {
       return OutcomePacket(
           Code::kFailedPrecondition,
@@ -136,7 +136,8 @@ class FolderExchange {
       return SwapEntries(step.from, step.to) ? OutcomePacket(Code::kOk)
                                              : ErrorPacket(errno, "replace " + step.display_path);
     }
-    // Do not abort halfway when swarmd exits.
+    // The last argument of RunInChild is false, so that the overwrite is not aborted halfway when
+    // swarmd exits.
     const std::string work = temporary_.front() + "/overwrite-" + std::to_string(++overwrites_);
     return RunInChild(
         [&] {

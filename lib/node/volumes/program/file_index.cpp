@@ -93,8 +93,8 @@ class IndexPass {
  public:
   IndexPass(const FileIndex& index, bool is_last)
       : index_(index), is_last_(is_last), list_(index.work_ + "/list", std::ios::binary) {
-    // Allow one second: some file systems keep whole seconds, and the kernel takes the time before
-    // it writes.
+    // Subtract one second, because a write during this pass may get an earlier ctime: some file
+    // systems keep whole seconds, and the kernel takes the time before it writes.
     began_ = std::time(nullptr) - 1;
     settled_until_ = is_last ? index.settled_until_ : began_;
     if (index.staging_) staging_end_ = lseek(index.staging_.get(), 0, SEEK_END);
@@ -182,7 +182,7 @@ class IndexPass {
     const base::Fd source = OpenRegularFile(folder, name);
     if (!source) return false;
     if (stages && !is_last_) FlushDirtyPages(source.get(), name);
-    // This seek waits for a write that is under way.
+    // The result is not needed. The seek only serves to wait for a write that is under way.
     (void)NextData(source.get(), 0, 0);
     if (stages) file->size = lseek(source.get(), 0, SEEK_END);
     if (has_holes) file->extents = ExtentsOf(source.get(), file->size);
@@ -210,7 +210,7 @@ class IndexPass {
     const bool is_cloned =
         whole_blocks.src_length > 0 && ioctl(staging, FICLONERANGE, &whole_blocks) == 0;
     for (off_t at = is_cloned ? static_cast<off_t>(whole_blocks.src_length) : 0; at < size;) {
-      // A hole in both files needs no reading.
+      // Skip a range that is a hole in both the source and its staged copy.
       if (const off_t data = NextData(source, at, size); data > at)
         at = std::min(data, NextData(staging, base + at, base + size) - base);
       const off_t length = std::min(kStagedPiece, size - at);
@@ -296,7 +296,8 @@ std::string FileIndex::Summary() const {
 
 namespace {
 
-// Follows no link, because tasks can change the folders.
+// Opens the regular file at `path` below `source`. Follows no symbolic link, because a task could
+// replace a folder by a link that leads outside.
 base::Fd OpenBelow(const std::string& source, const std::string& path) {
   base::Fd folder(open(source.c_str(), O_RDONLY | O_DIRECTORY));
   const std::vector<std::string> names = base::Split(path, '/');
@@ -307,7 +308,8 @@ base::Fd OpenBelow(const std::string& source, const std::string& path) {
   return folder ? OpenRegularFile(folder.get(), names.back()) : base::Fd();
 }
 
-// A write updates the ctime before it changes the data, so the ctime is checked last.
+// Reads a range of the file, and returns whether the file is unchanged since it was listed. The
+// ctime is checked after the read, because a write updates the ctime before it changes the data.
 bool ReadUnchanged(const std::string& source, const ListedFile& file, off_t at, off_t size,
                    std::string* out) {
   const base::Fd live = OpenBelow(source, file.name);

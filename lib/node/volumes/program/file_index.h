@@ -24,7 +24,8 @@ class FileIndex {
 
   // Returns "CHECKSUM FILE_BYTES DISK_BYTES STAGED_BYTES LONGEST_PATH". Call it after any pass.
   std::string Summary() const;
-  // Files with a later ctime, in seconds, may differ from their backup.
+  // Returns the `since` for the next backup, in seconds. Files with a later ctime may differ from
+  // this backup.
   std::int64_t next_since() const { return settled_until_; }
 
  private:

@@ -99,8 +99,8 @@ int Pause::Begin(PauseTime deadline) {
   if (watchdog == 0) {
     (void)signal(SIGTERM, SIG_IGN);
     to_watchdog_.Reset();
-    // The second round is for a parent that freezes a cgroup just after the deadline, and then
-    // dies.
+    // Thaw at the deadline, and again when the parent closes the pipe or dies. The parent may
+    // freeze a cgroup just after the deadline, and then die.
     for (const int timeout : {MillisecondsUntil(deadline), -1}) {
       pollfd hangup{from_parent.get(), POLLIN, 0};
       poll(&hangup, 1, timeout);
@@ -111,7 +111,7 @@ int Pause::Begin(PauseTime deadline) {
   for (const std::string& group : groups_) {
     RecordPauseEnd(group, deadline);
     (void)setxattr(group.c_str(), kOwnPauseAttribute, "1", 1, 0);
-    // With cgroup v1, a process that forks can escape a single write.
+    // Repeat the write, because with cgroup v1 a process that forks can escape a single freeze.
     while (SetFrozen(group, true) && !IsFrozen(group)) {
       if (MillisecondsUntil(deadline) == 0) return ETIMEDOUT;
       std::this_thread::sleep_for(std::chrono::milliseconds(1));

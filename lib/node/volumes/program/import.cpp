@@ -63,8 +63,8 @@ bool HasMountBelow(const std::filesystem::path& path) {
              .find(" " + base::Join(base::Split(real, ' '), "\\040") + "/") != std::string::npos;
 }
 
-// Runs rm, which copes with any depth. But rm would also empty a bind mount of the same disk, so a
-// tree with a mount is left until a later sweep finds it unmounted.
+// Deletes the tree with rm, which copes with any depth. A tree that contains a mount is left to a
+// later sweep, because rm would also empty a bind mount from the same disk.
 void DeleteTree(const std::string& path) {
   if (HasMountBelow(path)) return;
   const pid_t rm =

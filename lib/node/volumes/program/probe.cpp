@@ -89,12 +89,14 @@ std::string DatabaseFlags(const fs::path& root, const std::vector<fs::path>& dat
   const DatabaseUsers users = FindDatabaseUsers(root, databases);
   for (const std::string& writer : users.foreign) *writers += " " + writer;
   if (users.is_served) return {kIsServed};
-  // A backup at the top level may have been restored for a server that is about to start.
+  // A backup at the top level does not get the flag kIsBackup, because it may have been restored
+  // for a server that is about to start.
   if (databases[0] == root) return is_backup(root) ? "" : std::string{kIsTopLevel};
   return std::ranges::all_of(databases, is_backup) ? std::string{kIsBackup} : "";
 }
 
-// A folder that cannot be read completely is assumed to have files.
+// Returns the flags that say whether `root` has files and databases, and appends the databases'
+// folders to `databases`. A folder that cannot be read completely is assumed to have files.
 std::string ContentFlags(const fs::path& root, std::vector<fs::path>* databases) {
   if (MatchesImageRecord(root)) return "";
   bool has_files = false;
@@ -152,7 +154,9 @@ std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* 
     const std::string birth =
         std::to_string(info.stx_btime.tv_sec) + "." + std::to_string(info.stx_btime.tv_nsec);
     identity += "." + birth;
-    // An older folder may be part of the image from which several machines were cloned.
+    // Add the birth time only if the folder was made since the boot. An older folder may come from
+    // a disk image, and then has the same birth time on all machines that were cloned from that
+    // image.
     if (info.stx_btime.tv_sec > BootTime()) inode = birth + "/" + inode;
   }
   return base::Join({flags, identity, inode}, " ");

@@ -65,8 +65,9 @@ void Export(const std::string& folder) {
   if (tar < 0) Exit(Code::kFailedPrecondition, "cannot run GNU tar; install it on the node");
   const int status = base::WaitForChild(tar);
   const std::string tar_errors = base::ReadMemoryFile(errors, std::size_t{16} << 20);
-  // GNU tar exits with 1 if files changed while it read them, as they do in a volume in use. For
-  // other tars, 1 is a failure. Only GNU tar prints the totals, after the end of the archive.
+  // Accept the exit code 1, which GNU tar gives if files changed while it read them, as they do in
+  // a volume in use. For other tars, 1 is a failure. So require the totals too, which only GNU tar
+  // prints, after the end of the archive.
   if (WIFEXITED(status) && WEXITSTATUS(status) <= 1) {
     if (tar_errors.contains("Total bytes written")) return;
     Exit(Code::kFailedPrecondition, "tar has written no archive; install GNU tar on the node");

@@ -175,7 +175,7 @@ class TreeCopy {
     // Flush first, because a write through mmap to a dirty page does not update the ctime.
     if (pass_ == Pass::kLive && sync_file_range(source, 0, 0, SYNC_FILE_RANGE_WRITE_AND_WAIT) != 0)
       Fail(errno, "sync " + name);
-    // This seek waits for a write that is under way.
+    // The result is not needed. The seek only serves to wait for a write that is under way.
     (void)NextData(source, 0, 0);
     const off_t size = lseek(source, 0, SEEK_END);
     writer_.Apply({TreeStep::kResize, size}, name);

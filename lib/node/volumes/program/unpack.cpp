@@ -33,7 +33,7 @@ constexpr const char* kDefaultAcl = "system.posix_acl_default";
                                    (why != nullptr ? why : "it ends too early"));
 }
 
-// Returns "." for the volume's root.
+// Returns the entry's normalized path within the volume, which is "." for the volume's root.
 std::string NameInVolume(const char* name) {
   std::vector<std::string> parts = base::SplitNonEmpty(name != nullptr ? name : "", "/");
   std::erase(parts, ".");
@@ -46,7 +46,7 @@ std::string NameInVolume(const char* name) {
 
 void SetAttribute(const std::string& path, const std::string& name, std::string_view value) {
   if (lsetxattr(path.c_str(), name.c_str(), value.data(), value.size(), 0) == 0) return;
-  // An SELinux label belongs to the policy of the source machine, so it may fail here.
+  // Tolerate a failure to set an SELinux label, which belongs to the policy of the source machine.
   if (name != "security.selinux") Fail(errno, "set the attribute " + name + " of " + path);
 }
 
@@ -132,7 +132,8 @@ class Unpacker {
     }
     archive_entry_copy_pathname(entry, name.c_str());
     if (const char* original = archive_entry_hardlink(entry)) {
-      // In this format, libarchive would skip the next entries as the link's content.
+      // Refuse a hard link with a size in a pax archive. libarchive would take the following
+      // entries for the link's content, and skip them.
       if (archive_entry_size(entry) > 0 &&
           archive_format(input_) == ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE) {
         Exit(Code::kInvalidArgument,

@@ -51,8 +51,8 @@ void SizeCache::Answer(std::uint64_t key) {
   std::vector<NodeVolume> out;
   for (NodeVolume& volume : listing.volumes) {
     if (const auto last = known_.find(volume.path()); last != known_.end()) {
-      // Keep listing a missing folder in /tmp, which a boot empties. Otherwise its tasks would wait
-      // for it for ever.
+      // Keep listing a missing folder in /tmp, because each boot empties /tmp. Otherwise the tasks
+      // that mount the folder would wait for it for ever.
       const bool gone = last->second.missing() && !volume.path().starts_with("/tmp/");
       if (volume.kind() == NodeVolume::FOLDER && gone) continue;
       if (last->second.error == 0) *volume.mutable_size() = last->second.size;
@@ -102,7 +102,8 @@ SizeCache::Measurement SizeCache::Parse(const std::string& line) const {
   return out;
 }
 
-// The answer does not come from the cache, which a batch that began earlier may overwrite.
+// Answers with this call's own measurement, and does not read it back from the cache. A batch that
+// began earlier may overwrite the cache with an older size.
 void SizeCache::Measure(NodeVolume volume, Function<void(Result<NodeVolume>)> done) {
   const std::string path = volume.path();
   const auto line = std::make_shared<std::string>();

@@ -26,7 +26,8 @@ bool IsDatabaseServer(const std::string& name) {
   return std::ranges::count(kNames, name) > 0;
 }
 
-// "mysql", "mariadb" and "mongo" name servers as images, but clients as programs.
+// "mysql", "mariadb" and "mongo" are the names of server images, but the programs of these names
+// are clients.
 bool IsDatabaseImage(const std::string& name) {
   return IsDatabaseServer(name) || name == "mysql" || name == "mariadb" || name == "mongo";
 }

@@ -42,7 +42,8 @@ void Review::SetQuestion(std::string_view operation, const pb::ServiceSpec& spec
     AddNetworkNames(*stored, store, &question);
   }
   question_ = std::make_shared<const Question>(std::move(question));
-  // Keep the timeouts, so that the validation of a large stack waits for a dead server only once.
+  // Forget the answers about the previous change, except those of servers that did not answer at
+  // all. The validation of a large stack then waits for a dead server only once.
   std::erase_if(answers_, [](const auto& entry) { return !entry.second.silent; });
 }
 
@@ -64,7 +65,8 @@ Status Review::Check(std::string_view operation, const pb::ServiceSpec& spec,
   }
   for (const Server& server : servers) {
     const Answer& answer = answers_.at(server.key);
-    // A validation reads the store as it was at its start, so it still finds a removed server.
+    // Aborted means that the server was removed. A dry run skips that server: it reads the store as
+    // it was at its start, so it would keep finding the server.
     if (dry_run_ && answer.verdict.code() == Code::kAborted) continue;
     SWARM_RETURN_IF_ERROR(answer.verdict);
     if (!answer.failure.empty()) {

@@ -23,8 +23,8 @@ UpdateState UpdateStateOf(const pb::Service& service, WallTime now) {
     default:
       break;
   }
-  // An update clears the status, and the orchestrator writes a new status when it begins the
-  // update.
+  // A change of the service clears its update status, and the orchestrator writes a new status when
+  // it begins the update. So only a service without a status can have an update pending.
   if (service.has_update_status()) return UpdateState::kNone;
   const Duration age = now - base::BoundedTime(service.meta().updated_at());
   const bool fresh = age >= Duration::zero() && age < kUpdateStartDelay;

@@ -29,7 +29,8 @@ Asked AnyFolder() { return {Kind::kMount, "", true}; }
 
 bool HasTemplate(std::string_view text) { return text.contains("{{"); }
 
-// With these options of mount(8), the kernel ignores the type of file system.
+// Returns whether these options of mount(8) may make the kernel ignore the type of file system, as
+// it does for a bind mount.
 bool MayBind(std::string_view options) {
   const auto binds = [](const std::string& option) {
     return option == "bind" || option == "rbind" || option == "remount" || option == "move";
@@ -44,7 +45,7 @@ bool IsRemoteOrMemory(std::string_view type) {
   return std::ranges::contains(kTypes, type);
 }
 
-// File systems that show nothing but the block device that they are given.
+// Returns whether a file system of this type exposes only the block device that it is given.
 bool IsOnDisk(std::string_view type) {
   constexpr std::array<std::string_view, 7> kTypes = {"ext2",  "ext3", "ext4", "xfs",
                                                       "btrfs", "vfat", "exfat"};
@@ -105,7 +106,7 @@ bool UsesHostNetwork(const pb::ServiceSpec& spec, const Reader* objects) {
   const auto is_host = [objects](const pb::NetworkAttachmentConfig& network) {
     return IsHostNetwork(network.target(), objects);
   };
-  // Managers still honour the deprecated field of the service.
+  // Check the service's deprecated field `networks` too, because managers still honour it.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   const auto& older = spec.networks();

@@ -67,8 +67,8 @@ std::string DenialText(std::string_view noun, std::string_view name,
   return subject + " may not have " + ListOf(missing) + ": " + std::string(why);
 }
 
-// Without this hint, users would learn of the executor's setting `allow` only after they have
-// changed the managers' rules.
+// Returns a hint that a node must allow the permissions too, or "". Without it, users would learn
+// of the executor's setting `allow` only after they have changed the managers' rules.
 std::string HintForNodes(std::string_view noun, const std::vector<Asked>& missing) {
   std::vector<std::string> permissions;
   for (const Asked& one : missing) {

@@ -51,7 +51,7 @@ bool ArePermissions(std::string_view text) {
 std::optional<Device> ReadDevice(const std::string& text) {
   const auto parts = base::Split(text, ':');
   Device device{parts[0], parts[0], "rwm"};
-  // As with `docker run`: a second part is a path, or the permissions.
+  // As with `docker run --device`, the second of two parts is either a path or the permissions.
   const bool has_path = parts.size() == 3 || (parts.size() == 2 && parts[1].starts_with('/'));
   if (has_path) device.in_container = parts[1];
   if (parts.size() == 3 || (parts.size() == 2 && !has_path)) device.permissions = parts.back();

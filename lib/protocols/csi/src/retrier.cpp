@@ -53,7 +53,8 @@ void Retrier::Queue(const std::string& key, Item* item) {
   Schedule(item->plugin);
 }
 
-// Work never starts inside the caller, which may be in the middle of changing its own state.
+// Posts the start of the work to the loop, because the caller may be in the middle of changing its
+// own state.
 void Retrier::Schedule(const std::string& plugin) {
   loop_.Post([self = self_, plugin] {
     if (*self) (*self)->Begin(plugin);

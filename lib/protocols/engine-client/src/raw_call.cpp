@@ -15,7 +15,7 @@ namespace swarm::engine {
 namespace {
 
 constexpr std::size_t kLargestRawHead = std::size_t{64} * 1024;
-// An engine's frames have 32 KiB at most.
+// This limit is ample, because an engine's frames have at most 32 KiB.
 constexpr std::size_t kLargestRawFrame = std::size_t{256} * 1024;
 
 std::string RequestText(const http::TransferOptions& options) {
@@ -111,7 +111,8 @@ class ConnectedCall final : public RawCall {
     return Broken(context_, {http::TransferResult::kNotHttp, 0, "its head"});
   }
 
-  // Returns nothing if it has to wait, and no bytes at the end. They are valid until the next call.
+  // Returns the next bytes, which are valid until the next call. Returns nothing if it has to wait,
+  // and an empty text at the end of the connection.
   std::optional<std::string_view> Receive() {
     if (!after_head_.empty()) return received_ = std::exchange(after_head_, {});
     received_.resize(kLargestRawHead);

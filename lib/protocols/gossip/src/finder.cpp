@@ -11,8 +11,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kForgetLostAfter = 24h;
-// The pause between attempts is a lost member's absence divided by this number, within the two
-// limits below.
+// The pause between attempts to reach a lost member is the time since its loss, divided by this
+// number. The pause stays between kLostPause and kLongLostPause.
 constexpr int kAbsenceDivisor = 10;
 constexpr Duration kLostPause = 1s;
 constexpr Duration kLongLostPause = 30s;
@@ -93,8 +93,7 @@ void Finder::Try(const Endpoint& endpoint, bool may_repeat) {
   states_.Exchange(endpoint, true, Extent::kAll,
                    [this, endpoint, may_repeat, refutations](const Result<std::string>& name) {
                      if (!name.ok() || !may_repeat) return;
-                     // A member that was considered dead has now refuted that, so exchange the
-                     // state once more.
+                     // Exchange the state once more if either side considered the other dead.
                      const bool met = name->empty() || roster_.FindAlive(*name) != nullptr;
                      if (!met || refutations != roster_.refutations()) Try(endpoint, false);
                    });

@@ -52,7 +52,8 @@ void Inbox::OnMessage(const Endpoint& from, std::string_view message) {
 
 void Inbox::OnPing(const Endpoint& from, const Ping& ping) {
   parts_.prober.OnPing(from, ping);
-  // A member pings only members that it considers alive.
+  // A member pings only members that it considers alive, so the ping shows that its sender
+  // considers this member alive.
   if (parts_.roster.FindAlive(ping.source_node) != nullptr) parts_.sync.OnKnows(ping.source_node);
 }
 

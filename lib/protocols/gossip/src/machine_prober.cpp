@@ -17,7 +17,8 @@ constexpr std::size_t kWitnesses = 3;
 // A member is suspected when it has left a ping unanswered for this long.
 constexpr Duration kUnansweredPingTime = std::chrono::seconds(1);
 // The path to a member counts as closed, as by a firewall, after this many failed connections. One
-// failure is not enough, because the outage that is to be confirmed may have caused it.
+// failure is not enough: its cause may be an outage of the machine, which could then never be
+// confirmed.
 constexpr int kPathCredit = 2;
 constexpr Duration kOpenPathInterval = std::chrono::minutes(1);
 constexpr Duration kFailedPathInterval = std::chrono::seconds(10);
@@ -103,8 +104,8 @@ Function<void(bool, bool)> MachineProber::Await(const std::string& name) {
 void MachineProber::BeginRound(const std::string& name) {
   Probe& probe = *probes_.at(name);
   probe.witnesses = 0;
-  // A round lasts its full time, because a router may report at once that the machine is
-  // unreachable.
+  // The timer makes the round last its full time. The attempts alone could end it at once, because
+  // a router may report without delay that the machine is unreachable.
   probe.timer = loop_.After(kRoundLimit, [&probe, done = Await(name)]() mutable {
     const auto fired = std::move(probe.timer);
     done(false, false);

@@ -124,7 +124,7 @@ bool Unpacker::Struct(const std::function<bool(std::string_view name)>& field) {
 }
 
 bool Unpacker::SkipMany(std::uint64_t values, int depth) {
-  // Each value takes at least a byte.
+  // Each value takes at least a byte, so a count above the remaining size is invalid.
   if (values > rest_.size() || depth >= kDeepest) return false;
   for (; values > 0; --values) {
     if (!Skip(depth + 1)) return false;

@@ -76,8 +76,9 @@ void Tables::Detach(const std::string& id) {
     attached.shown = false;
     if (member != self_) Drop(attached);
   }
-  // Other members delete these records when they hear that this member has left. A member that
-  // misses the leave learns of the deletions when this member returns.
+  // Mark this member's records as deleted, without announcing each deletion. Other members delete
+  // the records when they hear that this member has left the network. A member that misses the
+  // leave learns of the deletions when this member returns.
   for (auto& [name, table] : Own(network).tables) {
     for (auto& [key, entry] : table) {
       if (!entry.deleted) MarkDeleted(entry);

@@ -128,7 +128,7 @@ Result<PushPull> Decode(std::string_view message) {
     if (name == "Nodes") return in.Number(&members);
     return name == "UserStateLen" ? in.Number(&state_size) : in.Skip();
   });
-  // Each member takes at least a byte.
+  // Each member takes at least a byte, so a count above the remaining size is invalid.
   if (!header || members > kMostMembers || members > in.rest().size()) {
     return Wrong("a wrong header");
   }

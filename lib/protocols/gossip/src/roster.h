@@ -68,7 +68,8 @@ class Roster {
   const Known* Find(const std::string& name) const;
   const Known* FindAlive(const std::string& name) const;
   const std::vector<std::shared_ptr<Known>>& others() const { return others_; }
-  // Members that died recently count too, as they do on other members.
+  // Returns the number of members, including this member. Members that died recently count too,
+  // because the other members also count them.
   std::size_t size() const { return others_.size() + 1; }
   // Returns up to `count` random members for which `fits` is true.
   std::vector<const Known*> Pick(std::size_t count, const std::function<bool(const Known&)>& fits);

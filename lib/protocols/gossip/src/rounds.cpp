@@ -20,7 +20,8 @@ constexpr Duration kGossipToDeadFor = 30s;
 constexpr std::size_t kPacketBytes = 1400;
 constexpr std::size_t kSealBytes = 29;
 constexpr std::size_t kNewsBytes = kPacketBytes - kSealBytes - kJoinedBytes;
-// The overhead is one byte for the type, and nine for the nested messages and their lengths.
+// The space for records in a packet. The message's type takes one byte, and the nested messages
+// with their lengths take nine.
 constexpr std::size_t kRecordsBytes = kPacketBytes - kSealBytes - 1 - 9;
 constexpr std::size_t kRecordOverhead = 6;
 

@@ -107,7 +107,8 @@ void SocketStream::AwaitEnd() {
                           [self = shared_from_this()](error_code error, std::size_t) {
                             if (error && error != asio::error::eof)
                               return self->Fail("it did not take it", error);
-                            // Whatever the other side sends, it has taken the frame.
+                            // Any bytes from the other side, or its closing of the stream, show
+                            // that it has taken the frame.
                             self->End(std::string());
                             self->Close();
                           });

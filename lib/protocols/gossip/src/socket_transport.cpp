@@ -133,7 +133,8 @@ Status Sockets::Open(const Endpoint& listen) {
   if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
   if (!error) packets_.open(packets.protocol(), error);
   if (!error) packets_.bind(packets, error);
-  // Packets for a dead neighbour fill the send buffer while the kernel waits for its ARP reply.
+  // Sends must not block. Packets for a dead neighbour fill the send buffer while the kernel waits
+  // for its ARP reply.
   if (!error) packets_.non_blocking(true, error);
   if (error) {
     const char* hint = error == asio::error::address_in_use
@@ -194,7 +195,7 @@ void Sockets::Accept() {
   acceptor_.async_accept([self = shared_from_this()](error_code error, tcp::socket socket) {
     if (!self->acceptor_.is_open()) return;
     if (error) {
-      // The error is temporary, such as too many open files.
+      // Retry after a pause, because the error is temporary, such as too many open files.
       self->unread_.LogAcceptFailure(error.message());
       self->pause_.expires_after(100ms);
       return self->pause_.async_wait([self](error_code stopped) {

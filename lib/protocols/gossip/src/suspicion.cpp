@@ -39,7 +39,8 @@ Suspicion::Suspicion(Loop& loop, const Clock& clock, std::size_t members, std::s
 }
 
 bool Suspicion::Confirm(const std::string& from) {
-  // `accusers_` includes the member that raised the suspicion.
+  // `accusers_` also holds the member that raised the suspicion, so its size is one more than the
+  // number of confirmations.
   if (members_ < kMinMembersToConfirm || accusers_.size() > kEnoughConfirmations ||
       !accusers_.insert(from).second)
     return false;

@@ -14,8 +14,8 @@ constexpr Duration kAttachmentRetention = kRecordRetention + 25s;
 // How long records are kept without a report that their owner is on the network.
 constexpr Duration kUnheardRetention = 2min;
 constexpr std::size_t kLongestId = 256;
-// A task's record lists its published ports, which may take a third of the task's size of up to 640
-// KiB.
+// The limit for a record's value. A task's record lists its published ports, which may take a third
+// of the task's size, and a task may have up to 640 KiB.
 constexpr std::size_t kLargestValue = 256u << 10;
 constexpr std::size_t kMostBytes = 64u << 20;
 constexpr std::size_t kMostAttachments = 200'000;
@@ -99,8 +99,8 @@ void Tables::Leave(const std::string& network, const std::string& member, Attach
   attached.state = Attached::State::kLeft;
   attached.until = clock_.SteadyNow() + kAttachmentRetention;
   Show(network, member, attached);
-  // Keep the records as deleted, with their old times. A member that has missed the leave may still
-  // report them.
+  // Mark the records as deleted instead of dropping them, and keep their Lamport times. A member
+  // that has missed the leave may still report the records, and that must not bring them back.
   for (auto& [name, table] : attached.tables) {
     for (auto& [key, entry] : table) {
       if (std::exchange(entry.deleted, true)) continue;
@@ -230,7 +230,7 @@ void Tables::CleanMember(const std::string& network, const std::string& member,
                          Attached& attached) {
   const SteadyTime now = clock_.SteadyNow();
   const bool own = member == self_;
-  // The network has not been attached again since this member's restart, so leave it.
+  // If the owner has not attached the network again in time after a restart, leave the network.
   if (own && attached.until <= now && attached.state == Attached::State::kJoined) {
     AnnounceAttachment(network, attached, false);
   }

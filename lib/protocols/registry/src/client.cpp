@@ -50,8 +50,8 @@ Status ErrorOf(int status, bool anonymous = false, const std::string& reason = "
     case 429:
       return {Code::kResourceExhausted, "it limits the rate of requests" + reason};
     default:
-      // The registry works and refuses this request, as Harbor does with 412 for a blocked image.
-      // Of the remaining 4xx statuses, only 408 (timeout) is temporary.
+      // Any other 4xx status means that the registry works but refuses this request, as Harbor does
+      // with 412 for a blocked image. Only 408 (timeout) and the 5xx statuses are temporary.
       return {status < 500 && status != 408 ? Code::kFailedPrecondition : Code::kUnavailable,
               "the registry answered with HTTP status " + std::to_string(status) + reason};
   }
@@ -91,7 +91,7 @@ std::string CertificateFor(const ClientOptions& options, const std::string& host
 
 bool UsesTls(const std::string& url) { return base::EqualsIgnoreCase(url.substr(0, 6), "https:"); }
 
-// Tells a sink where in the blob the bytes of one answer belong.
+// Passes the body of one response to a sink, with the offset of each piece within the blob.
 class SinkReceiver final : public http::Receiver {
  public:
   explicit SinkReceiver(std::shared_ptr<Sink> sink) : sink_(std::move(sink)) {}
@@ -150,7 +150,8 @@ struct Client::Question {
   bool is_login_check() const { return image.repository.empty(); }
   bool downloads() const { return !download.digest.empty(); }
   bool has_caller_login() const { return !mirror && !login.empty(); }
-  // The key uses the caller's login, because the caller passes that login to RetryAfter.
+  // Returns the key of limited_until_. It has the caller's login, not `current_login`, because the
+  // caller passes its own login to RetryAfter.
   std::string limit_key() const { return host + "\n" + (mirror ? "" : login.username); }
   std::string token_key() const {
     return host + "\n" + repository + "\n" + current_login.username + "\n" +

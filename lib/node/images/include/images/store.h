@@ -196,9 +196,9 @@ class Store : public Images {
   // Gives an image from List an additional name, which counts as loaded on this node.
   virtual void Tag(ImageInfo image, std::string name,
                    Function<void(Result<ImageInfo>)> done) noexcept = 0;
-  // Removes a name, and the image with its last name. `image` is a name, a digest, an id or a
-  // prefix of an id. Reports NotFound if nothing matches, and FailedPrecondition if a task uses the
-  // image. With `force`, an image in use loses only its names for now.
+  // Removes a name. If that was the image's last name, removes the image too. `image` is a name, a
+  // digest, an id or a prefix of an id. Reports NotFound if nothing matches, and FailedPrecondition
+  // if a task uses the image. With `force`, an image in use loses only its names for now.
   virtual void Remove(std::string image, bool force,
                       Function<void(Result<Removed>)> done) noexcept = 0;
   // Removes the images that no task uses. Images loaded on this node stay unless `loaded` is true.

@@ -46,7 +46,8 @@ class LogShipping {
   const std::string program_;
   OutputLog& log_;
   base::Fd socket_;
-  base::Fd file_;  // stays readable when it is deleted
+  // The log file that is being read. It stays readable after it has been deleted.
+  base::Fd file_;
   std::uint64_t number_ = 0;
   std::uint64_t offset_ = 0;
   std::string batch_;  // records that are read and not yet sent

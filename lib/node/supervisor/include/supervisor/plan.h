@@ -34,11 +34,12 @@ struct PlanMount {
   bool create_source = false;
   Propagation propagation = Propagation::kPrivate;
   bool propagation_recursive = true;
-  bool executable = false;    // only for tmpfs
-  bool default_mode = false;  // for tmpfs: the first option is a default, not from the service
-  std::string options;        // "mode=...,size=..." for tmpfs, or a volume's option `o`
-  std::string subpath;        // only for a volume
-  bool copy_image = false;    // an empty volume gets the image's files at the target
+  bool executable = false;  // only for tmpfs
+  // Only for tmpfs: true if the service sets no mode, so that "mode=" in `options` is the default.
+  bool default_mode = false;
+  std::string options;      // "mode=...,size=..." for tmpfs, or a volume's option `o`
+  std::string subpath;      // only for a volume
+  bool copy_image = false;  // an empty volume gets the image's files at the target
   // A volume's options `type` and `device`. If they are set, the device is mounted instead of
   // `source`.
   std::string type;

@@ -87,8 +87,9 @@ class ProcessController : public ControllerBase,
     std::vector<NodeVolume> named_volumes;
     std::vector<volumes::BindFolder> folders;
   };
-  // What Await waits for, and how the operation then ends. kHealthy ends when the task is up. The
-  // others wait for the task's exit, and then report it or remove the task.
+  // Says what Await waits for, and how the operation then ends. With kHealthy, Await waits until
+  // the task is up. With the other values, it waits for the task's exit, and then reports the exit
+  // or removes the task.
   enum class Then : std::uint8_t {
     kHealthy,
     kReportOutcome,
@@ -115,9 +116,9 @@ class ProcessController : public ControllerBase,
   void Reconnect(const ProcessView& view);
   // Returns the pid of a process in the task's network namespace.
   std::int32_t NetworkHolder(const ProcessView& view) const;
-  // Waits for the event that `then` needs. `view` must be the view that the operation has acted on.
-  // A newer view could show a process that an earlier swarmd has started meanwhile, and that has
-  // not been connected or signalled.
+  // Waits for the event that `then` needs. Pass the view that the operation has acted on, not a
+  // newer view. A launch by an earlier swarmd may still be under way, so a newer view could show a
+  // process that this operation has neither connected nor signalled.
   void Await(Then then, ProcessView view);
   // Handles a task whose process is alive. Returns true if the operation has finished or now waits
   // on a watch, and false if the watch could not be set up.

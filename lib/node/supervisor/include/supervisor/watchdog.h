@@ -37,7 +37,7 @@ class Watchdog {
   std::shared_ptr<const WatchedHelper> WatchStart(std::string task_id, pid_t launcher);
   std::shared_ptr<const WatchedHelper> WatchSupervisor(std::string task_id, ProcessRecord record,
                                                        int stop_signal, Duration grace);
-  // [main] After the loop has stopped.
+  // [main] Call it after the loop has stopped.
   void Stop();
 
  private:

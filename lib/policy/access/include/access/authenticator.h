@@ -40,10 +40,10 @@ class Authenticator {
   // channel end by themselves, so this is for other connections that a gateway keeps open.
   virtual std::unique_ptr<Registration> OnEnd(const Caller& caller,
                                               Function<void(Status)> ended) noexcept = 0;
-  // Returns the credentials for a TLS listener: a certificate for these host names and IP
-  // addresses, which the ca.pem of every grant trusts, its key, and in `roots_pem` the CA of the
-  // grants' certificates. Call it at each handshake: the pointer changes only when the credentials
-  // do.
+  // Returns the credentials for a TLS listener. They hold a certificate for these host names and IP
+  // addresses, and its key. The ca.pem of every grant trusts that certificate. `roots_pem` is the
+  // CA of the grants' certificates. Call it at each handshake: the pointer changes only when the
+  // credentials do.
   virtual Result<std::shared_ptr<const Credentials>> ServerCredentials(
       const std::vector<std::string>& names) noexcept = 0;
 };

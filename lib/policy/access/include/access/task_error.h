@@ -10,8 +10,8 @@ namespace swarm::access {
 
 // Returns the error with <hidden> in place of the secret values of `holder`, since executors,
 // engines and templates quote the input that they fail on. A value is hidden after NAME= and in
-// quotes, and everywhere if it cannot be an ordinary word. An ordinary word stays elsewhere,
-// because a gap in a known sentence would give the value away.
+// quotes. Elsewhere it is hidden only if it cannot be an ordinary word, because a viewer could
+// guess a hidden word from the sentence around it.
 std::string ErrorWithoutValuesOf(const std::string& error, const google::protobuf::Message& holder);
 
 // Hides a task's secret values, and also why a templated secret or config could not be expanded.

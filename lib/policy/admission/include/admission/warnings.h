@@ -27,7 +27,8 @@ inline std::vector<std::string> WarningsIn(const google::protobuf::Message& resp
   response.GetReflection()->GetUnknownFields(response).SerializeToString(&bytes);
   swarmd::v1::AdmissionWarnings more;
   if (!more.ParseFromString(bytes)) return {};
-  // The leader and the manager that forwarded the call may both warn that no server was asked.
+  // Drop duplicates, because the leader and the manager that forwarded the call may both warn that
+  // no server was asked.
   std::vector<std::string> out;
   for (const std::string& warning : more.warnings()) {
     if (std::ranges::count(out, warning) == 0) out.push_back(warning);

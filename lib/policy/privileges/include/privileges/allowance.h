@@ -20,7 +20,7 @@ inline constexpr const char* kAllowedByLabel = "swarm.allow.by";
 
 // Returns the permissions that a node must allow for these labels.
 std::vector<Asked> AskedOfNode(const Labelled& labelled);
-// Names the setting that allows all the permissions on a node.
+// Returns advice on how to change a node's setting `allow` so that it includes these permissions.
 std::string HowToAllow(const std::vector<std::string>& permissions);
 
 // Threading: [any]; the object is immutable.

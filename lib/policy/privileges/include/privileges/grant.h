@@ -36,7 +36,8 @@ enum class Kind : unsigned char {
   kExecutor,         // the task may run outside of a container
   kDriver,           // a volume or log driver gets options whose effect on the node is unknown
   kViewerSocket,     // Docker's socket with a viewer's rights
-  // Only deployers need the following kinds. The first four name objects of other stacks.
+  // Only deployers need the following kinds. kNetwork, kSecret, kConfig and kVolume name objects of
+  // other stacks.
   kNetwork,
   kSecret,
   kConfig,
@@ -97,10 +98,10 @@ Result<std::vector<Asked>> AskedBy(const pb::ServiceSpec& spec, const Reader* ob
 // `stored` may be null.
 Result<std::vector<Asked>> AddedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
                                    const Reader* objects);
-// Returns the part of AddedBy that needs a rule in the managers' configuration files, because no
-// stored access grant for the service's stack permits it. The grant need not be the caller's:
-// CheckDeployer already limits a deployer to its own grant, and other callers could create grants
-// anyway.
+// Returns the part of AddedBy that no stored access grant for the service's stack permits. That
+// part needs a rule in the managers' configuration files. Any grant for the stack counts, not only
+// the caller's. That is safe, because CheckDeployer already limits a deployer to its own grant, and
+// other callers could create grants anyway.
 Result<std::vector<Asked>> NewlyAskedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
                                         const Reader* objects);
 

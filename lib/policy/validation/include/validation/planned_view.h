@@ -22,8 +22,8 @@ class PlannedView final : public View {
 
   // A null `object` is a removal.
   void Put(Table table, const std::string& id, MessagePtr object);
-  // Adds the network, secret or config that the write creates, with only its name and labels. So if
-  // that write is refused, the services that use the object are not refused as well.
+  // Adds a placeholder for the network, secret or config that a refused write would create. It has
+  // only the name and the labels. It keeps the services that use the object from being refused too.
   void PutStandIn(const Write& write);
   // Returns whether a planned write overrides the stored object with this ID.
   bool IsPlanned(Table table, std::string_view id) const;

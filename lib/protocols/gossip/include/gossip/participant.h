@@ -97,9 +97,10 @@ class Participant {
   // Sets the addresses of other members to join. They are tried until a member answers, and again
   // whenever this member is alone.
   virtual void Meet(std::vector<std::string> addresses) = 0;
-  // Sets whether this member confirms that a suspect's machine is unreachable, by trying to connect
-  // to it for some seconds, with the help of other members. If so, it also connects to every member
-  // once a minute (to at most eight a second), to learn which members a firewall blocks anyway.
+  // Sets whether this member confirms that a suspect's machine is unreachable. To confirm that,
+  // this member and some others try to connect to the machine for a few seconds. With `confirm`,
+  // this member also connects to every member once a minute (to at most eight a second), to learn
+  // which members a firewall always blocks.
   virtual void ConfirmSilence(bool confirm) = 0;
   // From now on, a dead swarmd member's records are shown while its machine accepts or refuses
   // connections, because its tasks may still run. This does not apply to the addresses in

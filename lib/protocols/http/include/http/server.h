@@ -142,8 +142,9 @@ class Server {
   // `address` is "host:port", with port 0 for a free one. Returns "ip:port". Errors name the
   // address or the file that is wrong. [blocking] if the host is a name, otherwise [any]
   Result<std::string> Listen(const std::string& address, const ServerTls& tls = {});
-  // Closes the listeners and the connections that wait for a further request, before any response
-  // that is given after this call. Those responses end their connections. [any]
+  // Closes the listeners, and the connections that wait for a further request. That takes effect
+  // before any response that is given after this call, and each such response ends its connection.
+  // [any]
   void StopAccepting();
   // Closes everything, also the connections that were taken over. No handler runs afterwards. It
   // waits until every Exchange has been dropped. [blocking]

@@ -38,7 +38,7 @@ struct TransferOptions {
   HeaderList headers;
   std::string_view body;  // must outlive the transfer
   bool upload = false;    // the body comes from TransferObserver::OnUpload
-  // Whether the server is asked before a large body is sent, which costs a round trip.
+  // Whether to send "Expect: 100-continue" before a large body, which costs a round trip.
   bool expect_continue = false;
   bool path_as_is = false;  // "." and ".." in the path are left to the server
   // Follows a few redirects, never from https to http, and sends Authorization to no other host or

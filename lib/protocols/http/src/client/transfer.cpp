@@ -165,7 +165,7 @@ Status Transfer::Begin(const TransferOptions& options) {
 void Transfer::SetConnection(const TransferOptions& options) {
   const bool tls = base::EqualsIgnoreCase(options.url.substr(0, 6), "https:");
   connect_to_ = SetConnectionOptions(easy_, options);
-  // This limits redirects too.
+  // The allowed protocols also apply to redirects, so https is never redirected to http.
   curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, tls ? "https" : "http,https");
   curl_easy_setopt(easy_, CURLOPT_FOLLOWLOCATION, static_cast<long>(options.follow_redirects));
   curl_easy_setopt(easy_, CURLOPT_MAXREDIRS, kMostRedirects);
@@ -199,7 +199,7 @@ void Transfer::SetRequest(const TransferOptions& options) {
     implied = "HEAD";
     curl_easy_setopt(easy_, CURLOPT_NOBODY, 1L);
   }
-  // Set the method only if necessary, because a custom method is also used after a redirect.
+  // Set a custom method only if necessary, because libcurl would also use it after a redirect.
   if (method != implied) curl_easy_setopt(easy_, CURLOPT_CUSTOMREQUEST, method.c_str());
 
   // For libcurl, "Name:" removes a header of its own, and "Name;" sends an empty one.

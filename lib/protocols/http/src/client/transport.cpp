@@ -15,7 +15,7 @@ constexpr std::size_t kLargestBody = 4 << 20;
 constexpr long kDownloadBuffer = 256 << 10;
 constexpr Duration kAskReceiverEvery = std::chrono::seconds(1);
 constexpr int kSlowStartFactor = 10;
-// This many servers can reach their connection limit before requests to other servers must wait.
+// The limit on all running requests is this many times the limit for one server.
 constexpr std::size_t kMostBusyServers = 32;
 
 // Returns the socket, or the URL up to its path.
@@ -182,7 +182,7 @@ class DriverTransport final : public Transport {
   Runtime& runtime_;
   const Options options_;
   std::mutex mutex_;
-  // These two are guarded by mutex_ until they are set.
+  // `driver_` and `loop_` are guarded by mutex_ until they are set.
   std::shared_ptr<Driver> driver_;
   std::unique_ptr<Loop> loop_;
   std::atomic<bool> run_posted_ = false;

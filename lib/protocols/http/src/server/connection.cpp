@@ -170,8 +170,8 @@ void Connection::Identify(const ServerTls& tls) {
       tls.identify({stream_->address, stream_->Certificate(), stream_->certified(), disconnect});
 }
 
-// Each request replaces the deadline five times, so the timer is reset only if it would fire too
-// late.
+// The deadline changes five times in each request. To save work, the timer is reset only if it
+// would fire too late.
 void Connection::SetDeadline(std::optional<Duration> limit) {
   deadline_.reset();
   if (!limit) return;
@@ -216,7 +216,7 @@ void Connection::CloseIfIdle() {
 }
 
 void Connection::Finish() {
-  // A duplex or uploading client may still be sending.
+  // Linger for a duplex or uploading client, because it may still be sending.
   duplex_ || stream_body_ ? stream_->Linger() : stream_->Finish();
   Detach();
 }
@@ -371,7 +371,7 @@ void Connection::BeginStream(const Response& head, bool duplex) {
   ++server_.streams;
   streaming_ = true;
   ticket_.reset();
-  // The client's further bytes are dropped, so it must not send another request.
+  // Turn off keep-alive. The client's further bytes are dropped, so a second request would be lost.
   parser_->head.keep_alive = false;
   duplex_ = duplex;
   // Format a duplex head as HTTP/1.0, which has no chunks. Then restore HTTP/1.1, since an upgrade

@@ -136,7 +136,8 @@ Result<TlsContext> MakeServerContext(const ServerTls& given) {
     SSL_CTX_set_num_tickets(native, 0);
   } else {
     tls->set_verify_mode(asio::ssl::verify_peer);
-    // A browser then offers only the certificates of this CA.
+    // Name the CA in the handshake, so that a browser offers only certificates that this CA has
+    // signed.
     if (!files.also_trusts) {
       SSL_CTX_set_client_CA_list(native, SSL_load_client_CA_file(files.authority.c_str()));
     }
@@ -280,9 +281,9 @@ class SocketStream final : public AcceptedStream,
     Send({data, static_cast<std::size_t>(std::max(size, 0L))}, [](const Status&) {}, false);
   }
 
-  // TCP resets a connection that is closed with unread bytes, and the peer may then lose the end of
-  // what was written. Linger only for peers with a certificate, because a lingering connection
-  // counts towards no limit.
+  // Lingering waits briefly for the peer to close its side. Without it, TCP resets a connection
+  // that has unread bytes, and the peer may lose the end of what was written. Linger only for peers
+  // with a certificate, because a lingering connection counts towards no limit.
   void Finish() override {
     if (!linger_) PeerCertificate() != nullptr ? Linger() : Close();
   }

@@ -18,7 +18,7 @@ Result<std::string> JwkThumbprint(const PrivateKey& key);
 Result<std::string> JwkOf(const PrivateKey& key);
 
 std::string UnpaddedBase64Url(std::string_view bytes);
-// These return unpadded base64url: of the SHA-256 digest, and of the signatures of RFC 7518.
+// These return the SHA-256 digest or a signature of RFC 7518, in unpadded base64url.
 std::string Base64UrlDigest(std::string_view text);
 Result<std::string> SignEs256(const PrivateKey& key, std::string_view text);
 std::string SignHs256(std::string_view key, std::string_view text);

@@ -1,5 +1,5 @@
-// Parses a registry's authentication challenge: Bearer
-// realm="https://...",service="...",scope="..."
+// Parses a registry's authentication challenge, such as:
+// Bearer realm="https://...",service="...",scope="..."
 #pragma once
 
 #include <map>

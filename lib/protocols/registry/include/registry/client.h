@@ -31,7 +31,8 @@ struct ClientOptions {
   std::map<std::string, std::vector<std::string>> fallback_mirrors = {};
   // By host: a PEM file with a certificate and its key.
   std::map<std::string, std::string> client_certificates = {};
-  // Looks up the node's own login for a registry or a mirror, which may be empty. May be null.
+  // Looks up the node's own login for a registry or a mirror. The login may be empty, and the
+  // function may be null.
   std::function<void(const std::string& host, Function<void(Result<Login>)> done)> find_login = {};
 };
 
