@@ -26,7 +26,8 @@ Limits DefaultLimits(const Reader& objects);
 // explains the syntax.
 Status ChangeLimits(const Limits& changes, Limits* limits);
 
-// The store does not know the usage of these two resources, so the callers measure it.
+// The store does not know the usage of these two resources, so the code that checks their limits
+// measures it.
 inline constexpr char kImages[] = "images";
 inline constexpr char kStreams[] = "streams";
 // Returns nullopt if the grant has no such limit.

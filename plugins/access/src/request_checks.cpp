@@ -66,8 +66,8 @@ Status CheckNew(const Lookups& lookups, const std::string& kind, const pb::Annot
                 "_ belong to another stack\nhint: choose another name");
 }
 
-// Adds the stack label if the request has none. Such a secret or config belongs to the stack that
-// its name begins with, as a volume does.
+// Adds the stack label if the request has none. A secret or config without that label belongs to
+// the stack that its name begins with, as a volume does.
 template <class Request>
 Request WithStackOfName(const Lookups& lookups, Request request, Payload* payload) {
   pb::Annotations& object = *request.mutable_spec()->mutable_annotations();
@@ -91,8 +91,9 @@ std::string LabelOf(const pb::Annotations& object, const char* key) {
   return found == object.labels().end() ? "" : found->second;
 }
 
-// The version labels decide which object a stack gets when it asks for a secret or config by name.
-// Older clients trust them blindly, so they are checked here. `stored` is empty for a new object.
+// Refuses version labels that do not fit the object's name, or that make it a version of another
+// stack's object. These labels decide which object a stack gets when it asks for a secret or config
+// by name, and older clients trust them blindly. `stored` is empty for a new object.
 template <class Object>
 Status CheckVersionLabels(const Lookups& lookups, const std::string& kind,
                           const pb::Annotations& object, const pb::Annotations& stored) {
@@ -282,7 +283,8 @@ Status Check(Lookups& lookups, const pb::CreateSecretRequest& given, Payload* pa
 Status Check(Lookups& lookups, const pb::UpdateSecretRequest& request, Payload* /*payload*/) {
   const auto secret = lookups.Current<pb::Secret>(request.secret_id());
   SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "secret", request.secret_id(), secret));
-  // A secret driver gets the labels, and chooses the value by them.
+  // A secret driver chooses the value by the secret's labels, so a deployer who changed the labels
+  // could get another value. An update with kCheckVersion is never applied.
   if (secret->spec().has_driver() && request.secret_version().index() != kCheckVersion) {
     return Denied("secret " + secret->spec().annotations().name() +
                   " has a driver, so only an administrator can change it");

@@ -165,8 +165,9 @@ bool ChangesOnlyChangeable(Lookups& lookups, const pb::ServiceSpec& spec,
       WithoutChangeable(spec, reads_labels), WithoutChangeable(stored, reads_labels));
 }
 
-// The service may keep the privileges of the spec `given` if it runs the same image and command.
-// `given` may be null.
+// Checks the privileges that `spec` asks for, and its use of objects outside the caller's stacks.
+// The service may keep what the spec `given` has if it runs the same image and command. `given` may
+// be null.
 Status CheckPrivilegesAndForeignUses(Lookups& lookups, const pb::ServiceSpec& spec,
                                      const pb::ServiceSpec* given) {
   const Viewpoint& from = lookups.from;

@@ -105,8 +105,8 @@ bool Show(const Viewpoint& from, const pb::Task& task, pb::Task* out) {
 }
 
 bool Show(const Viewpoint& from, const pb::Network& network, pb::Network* out) {
-  // These networks are visible to all: clients look for them, and a deployer should be told why it
-  // cannot use the host network instead of "not found".
+  // The ingress, host and bridge networks are visible to all, because clients look for them. Also,
+  // a deployer who names the host network should get the reason for the refusal, not "not found".
   const bool bridge = network.spec().annotations().name() == "bridge" &&
                       network.spec().driver_config().name() == "bridge";
   const bool shared = network.spec().ingress() || IsHostNetwork(network) || bridge;

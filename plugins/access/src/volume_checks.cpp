@@ -24,7 +24,8 @@ Status ForeignVolume(const Caller& caller, const std::string& name) {
               "an administrator, who can change the owner with `swarmctl volume owner`"};
 }
 
-// Driver options can turn any folder or disk of the node into a volume.
+// Refuses a driver and options that the grant is not permitted to use. Driver options can turn any
+// folder or disk of the node into a volume.
 Status CheckVolumeOptions(const Viewpoint& from, const NodeVolume& volume) {
   pb::Driver driver;
   driver.set_name(volume.driver());
@@ -93,7 +94,8 @@ Status CheckOwnVolume(Lookups& lookups, const std::string& name) {
 
 Status CheckNewVolume(Lookups& lookups, const swarmd::v1::CreateLocalVolumeRequest& request) {
   SWARM_RETURN_IF_ERROR(CheckOwnVolume(lookups, request.name()));
-  // Nodes and the leader identify the owner of a volume by such labels.
+  // Refuse swarm's own labels and the label of another stack: nodes and the leader identify the
+  // owner of a volume by them.
   for (const auto& [label, value] : request.labels()) {
     const bool reserved = label.starts_with("swarm.") || label.starts_with("com.docker.swarm.");
     if (!reserved && (label != kStackLabel || lookups.from.caller.Sees(value))) continue;

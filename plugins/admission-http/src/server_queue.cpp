@@ -18,7 +18,7 @@ http::Options TransportOptions(const swarmd::v1::AdmissionServer& server) {
                            admission::kLongestTimeout);
   out.most_at_once = kMaxRequestsInFlight;
   out.more_authorities = server.tls_ca();
-  // An empty file replaces the machine's trusted CAs.
+  // With `tls_ca`, trust only that CA: an empty file takes the place of the machine's trusted CAs.
   if (!server.tls_ca().empty()) out.authorities = "/dev/null";
   return out;
 }

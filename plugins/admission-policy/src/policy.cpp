@@ -85,7 +85,7 @@ Status Policy::CheckAsked(std::string_view noun, const pb::Annotations& object,
       if (rule.ConcernsCaller(asker)) return true;
       closest = &rule;
     }
-    // Quote only a rule for a privilege that is refused.
+    // The privilege is refused. Remember a rule that permits it to other callers, for the error.
     for_others = closest;
     return false;
   });

@@ -192,7 +192,8 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
                 "stack; remove one of the services, mount the data read-only, or, if this task is "
                 "not a database server, add the label swarm.volumes=shared");
     }
-    // The other task may also be about to open a database that looked like a backup.
+    // The other task may be about to create a database in empty data, or to open a database that
+    // looked like a backup. Both cases count as new data.
     is_new = is_new || !probe.has_files() || probe.database();
     is_empty = is_empty && !probe.has_files();
   }

@@ -51,7 +51,7 @@ void OutputScan::AddKept(const pb::SubscriptionMessage& subscription, const std:
 }
 
 bool OutputScan::OpenNextFile(pb::PublishLogsMessage* out) {
-  // A present task may have been removed since the scan began.
+  // The task may have been removed since the scan began. Its logs are then among the retained logs.
   const std::string& id = sources_.front().context.task_id();
   const std::string folder = kept_.all().contains(id) ? kept_.PathOf(id) : sources_.front().folder;
   const std::vector<std::uint64_t> numbers = task_output::ListLogFiles(files_, folder);

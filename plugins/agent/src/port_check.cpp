@@ -45,7 +45,8 @@ TcpListener ListenerAt(std::string_view text) {
           is_ipv4 ? shown.data() : "[" + std::string(shown.data()) + "]"};
 }
 
-// Listeners come first in the table, so the connections of a busy server are not read.
+// Adds the listeners in the kernel's TCP table `path` to `out`, and returns whether the table could
+// be read. Listeners come first in the table, so the connections of a busy server are not read.
 bool ReadListeners(FileSystem& files, const std::string& path, std::set<TcpListener>* out) {
   constexpr std::size_t kPiece = 4096;
   constexpr std::size_t kMaxTableBytes = std::size_t{1} << 20;

@@ -37,7 +37,8 @@ void StreamListener::Begin(std::shared_ptr<Channel> session) {
 void StreamListener::OnListeningEnd(const Status& why) {
   const bool has_none = why.code() == Code::kUnimplemented;
   no_broker_ = no_broker_ && has_none;
-  // Any other failure of the session's manager ends the session, and the next session starts over.
+  // Try the other managers if this manager has no broker, or if they are already being tried. Any
+  // other failure of the session's manager ends the session, and the next session starts over.
   if (has_none || !tried_.empty()) {
     if (auto other = NextManager()) return orders_.ReopenOn(std::move(other));
   }

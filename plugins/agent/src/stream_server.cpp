@@ -216,8 +216,9 @@ void StreamServer::FinishIfComplete() {
   if (output_ended_ && (input_ended_ || !is_connection_)) Finish(Status::Ok());
 }
 
-// Clients take Unavailable to mean that the node is unreachable. A refused or reset connection says
-// nothing about the next connection, so it is reported as Aborted.
+// Ends the stream with an error. A refused or reset TCP connection is reported as Aborted, because
+// the next connection may succeed, and clients take Unavailable to mean that the node is
+// unreachable.
 void StreamServer::Fail(const Status& why) {
   const bool affects_one_connection = is_connection_ && why.code() != Code::kFailedPrecondition &&
                                       why.code() != Code::kUnimplemented;

@@ -72,7 +72,8 @@ void UsageReporter::OnSchedule(const ::swarmd::v1::UsageSchedule& schedule) {
 
 void UsageReporter::BeginRound() {
   timer_ = parts_.loop.After(interval_, [this] { BeginRound(); });
-  // An executor that does not answer must not hide the figures of the other tasks.
+  // If the last round still waits for samples, send its report without them. An executor that does
+  // not answer must not hide the figures of the other tasks.
   if (std::exchange(awaited_, 0) > 0) Send();
   ++round_;
   const bool was_idle = tasks_.empty();

@@ -92,7 +92,8 @@ class VolumeCalls::Transfer final : public TaskStream {
  public:
   Transfer(VolumeCalls& calls, Call& call) : calls_(calls), call_(call.weak_from_this()) {}
 
-  // An import may be switching to its new files right now, so no task may start until it finishes.
+  // Ends the call, unless it is committing. An import may then be switching to its new files, so
+  // the call goes on and keeps its volume locked against tasks.
   ~Transfer() override {
     const auto call = call_.lock();
     if (!call) return;
@@ -386,7 +387,8 @@ void VolumeCalls::OnAbsent(Call& call) {
   if (!ChangesVolume(call.request)) {
     return Finish(call, Status(Code::kNotFound, "volume " + call.wanted() + " not found"));
   }
-  // A task that is being prepared may be about to create the volume.
+  // Check for users although the volume is absent: a task that is being prepared may be about to
+  // create it.
   volume.clear_in_use();
   if (const Status unused = CheckUnused(volume); !unused.ok()) return Finish(call, unused);
   const Result<std::size_t> chosen = StoreForNewVolume(stores_, volume.executor());
@@ -418,7 +420,8 @@ void VolumeCalls::Finish(Call& call, Result<VolumeAnswer> answer) {
   call.done(std::move(answer));
 }
 
-// The running callback keeps the call alive until it returns.
+// Removes the call and unlocks its volumes. `call` stays valid here, because the running callback
+// keeps it alive until it returns.
 void VolumeCalls::End(Call& call) {
   calls_.remove(call.shared_from_this());
   users_->Unlock(&call);

@@ -50,7 +50,7 @@ Status VolumeSharing::Check(const std::string& task_id, bool /*starts*/) {
   if (uses.ok() && !*uses) return Status::Ok();
   if (!std::exchange(found->second.asked, true)) {
     queued_tasks_.insert(task_id);
-    // The other tasks of the same assignment join the round.
+    // Begin the round from a timer, so that the other tasks of the same assignment join it.
     retry_ = loop_.After(Duration::zero(), [this] { BeginRound(); });
   }
   return found->second.status;

@@ -91,7 +91,7 @@ std::vector<std::string> Volumes::End(const std::string& task_id) {
     Entry& entry = entries_[id];
     entry.waiting_tasks.erase(task_id);
     const bool was_last_user = entry.users.erase(task_id) > 0 && entry.users.empty();
-    // A manager that has withdrawn the volume has been waiting for its last user to end.
+    // If a manager has withdrawn the volume, it can be unmounted now that its last user has ended.
     if (was_last_user && entry.known && !entry.wanted) Wake(id);
     ForgetIfUnused(id);
   }

@@ -60,7 +60,8 @@ void Worker::FollowMachine(const Entry& entry) {
   const bool rebooted = IsOfEarlierBoot(entry);
   if ((!rebooted && !shutdown_began_) || IsTerminal(entry.status.state())) return;
   if (!entry.HasStarted()) return entry.runner->Hold(true);
-  // A job may have done its work while no agent ran, and must not do it twice.
+  // After a reboot, a job that has exited with code 0 counts as complete. It may have done its work
+  // while no agent ran, and must not do it twice.
   entry.runner->StopWithNode(rebooted && entry.Parse().has_job_iteration());
 }
 

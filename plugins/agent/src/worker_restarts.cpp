@@ -51,7 +51,8 @@ std::optional<Duration> Worker::RestartDelay(const std::string& id) const {
   const auto found = tasks_.find(id);
   if (!alone_ || refusing_ || shutdown_began_ || found == tasks_.end()) return std::nullopt;
   const Entry& entry = found->second;
-  // The desired state of a job is COMPLETE. It might run twice, so it waits for the managers.
+  // Tasks of jobs, whose desired state is COMPLETE, are not restarted. The managers may replace
+  // such a task too, and the job would then run twice.
   if (!IsTerminal(entry.status.state()) || RestartableOf(entry.runner) == nullptr ||
       entry.runner->desired() != pb::RUNNING || entry.external || IsOfEarlierBoot(entry)) {
     return std::nullopt;

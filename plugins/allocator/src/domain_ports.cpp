@@ -81,8 +81,9 @@ std::uint16_t DomainPorts::ReuseTaskPort(const std::string& service_id, std::uin
 }
 
 std::uint16_t DomainPorts::TakeUnusedPort(const pb::Service& service, std::uint16_t target) {
-  // A leading Docker Engine drops the mesh ports from services and tasks, while nodes still route
-  // them. So the search begins at a number that every leader computes alike.
+  // Begin the search at a number that every leader computes alike, so that the service tends to get
+  // its former port again. That matters after a Docker Engine has led: it drops the mesh ports from
+  // services and tasks, while nodes still route them.
   constexpr std::size_t kCount = kLastMeshPort - kFirstMeshPort + 1;
   std::string seed = service.id() + std::to_string(target);
   // A protected service must not get back a port that it had while it was unprotected.

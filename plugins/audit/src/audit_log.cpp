@@ -33,7 +33,7 @@ bool HasSucceeded(const AuditLog::Entry& entry) {
                            : std::get<AutomaticChange>(entry).refusal.ok();
 }
 
-// An estimate: an answer is about as large as its request.
+// Estimates the entry's size in memory. An answer is assumed to be as large as its request.
 std::size_t BytesOf(const AuditLog::Entry& entry) {
   const auto* call = std::get_if<FinishedCall>(&entry);
   return 1024 + (call != nullptr ? 2 * call->request.ByteSize() : 0);
@@ -188,7 +188,8 @@ void AuditLog::WriteSeries(Output& output, const std::vector<Queued>& entries, b
         "the audit log cannot be written; calls are still served, but their records are lost",
         {{"error", status.message()}}, LogLevel::kError);
   }
-  // The line that reports the loss is last, so it is among the lines left unwritten by an error.
+  // Count the unwritten records. The line that reports earlier losses is no record. It comes last,
+  // so it is unwritten whenever any line is.
   const auto left = static_cast<std::uint64_t>(std::ranges::count(rest, '\n'));
   const std::uint64_t unwritten = left - (reports_loss && left > 0 ? 1 : 0);
   output.lost = (reports_loss && status.ok() ? 0 : output.lost) + unwritten;

@@ -29,7 +29,7 @@ namespace swarm::audit {
 
 using google::protobuf::Message;
 
-// A call with its messages parsed. Either is null if it is absent or broken.
+// A call with its messages parsed. `request` or `response` is null if it is absent or broken.
 struct ParsedCall {
   const FinishedCall& call;
   const Message* request;
@@ -117,7 +117,7 @@ void SetTask(const FinishedCall& call, const std::string& id, api::AuditRecord* 
   record->set_id(id);
   const TaskPtr task = call.view ? call.view->GetTask(id) : nullptr;
   if (!task) return;
-  // A task keeps the labels that its service had, but the service may have moved to another stack.
+  // Prefer the service's current labels to the task's: the service may have moved to another stack.
   const auto service = call.view->Get<pb::Service>(task->service_id);
   SetNameAndStack(service ? &service->spec().annotations() : task->service_annotations.get(),
                   record);
@@ -379,8 +379,8 @@ bool GrantChanged(const ParsedCall& parsed, api::AuditRecord* record) {
 bool ImagesLoaded(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* response = static_cast<const api::LoadImagesResponse*>(parsed.response);
   if (response == nullptr) {
-    // Parse the request only here. If kDescribers asked for it, ErrorText would take the archive's
-    // bytes for a secret value, and leave out the error.
+    // Parse the request here, not through kDescribers. Otherwise ErrorText would get the request
+    // too, take the archive's bytes for a secret value, and leave out the error.
     if (const auto first = parsed.call.request.As<api::LoadImagesRequest>(); first.ok())
       record->set_name((*first)->name());
     return true;
@@ -595,7 +595,8 @@ std::optional<api::AuditRecord> RecordOf(const FinishedCall& call) {
     const MessagePtr response = ok && (rule->uses & Describer::kResponse) != 0
                                     ? Parse(*rule->method->output_type(), call.response)
                                     : nullptr;
-    // The response fully describes a new object, and parsing is most of the cost of a record.
+    // Do not parse the request of a successful creation: the response fully describes the new
+    // object, and parsing is most of the cost of a record.
     const bool needed =
         !response || (rule->describe != Created && rule->describe != ServiceCreated);
     if (needed && (rule->uses & Describer::kRequest) != 0)

@@ -30,8 +30,8 @@ void Replicator::End() {
 }
 
 void Replicator::Tick() {
-  // The first ticks are quick: a new manager is still learning of the other managers, and one of
-  // them may be about to leave.
+  // The first ticks come in quick succession. A new manager is still learning of the other
+  // managers, and must copy their records before any of them leaves.
   tick_ = loop_->After(ticks_.Next(), [this] { Tick(); });
   auto before = std::exchange(sources_, {});
   for (const Member& member : manager_.Members()) {

@@ -43,7 +43,8 @@ std::vector<BytesByCaller> PlanRemoval(const std::vector<BytesByCaller>& files,
     for (const auto& [caller, bytes] : file) {
       std::uint64_t& total = totals[caller];
       if (total <= share) continue;
-      // A small remainder is removed too, so that a file is seldom rewritten twice.
+      // If only a little of the caller's data would remain in this file, remove that too, so that a
+      // file is seldom rewritten twice.
       const std::uint64_t excess = total - share;
       removed[caller] = bytes <= excess + share / 4 ? bytes : excess;
       total -= removed[caller];

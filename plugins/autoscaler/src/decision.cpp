@@ -15,7 +15,7 @@ Status NoSamplesError(const Metric& metric) {
         metric.label +
             ": no running task of the service is measured yet; `swarmctl stats` shows which are"};
   }
-  // The user has not written this query, so the message does not mention it.
+  // The autoscaler has generated this query, so the message does not mention it to the user.
   if (metric.by_task) {
     return {
         Code::kNotFound,

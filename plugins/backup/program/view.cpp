@@ -78,7 +78,8 @@ void ReadLink(fuse_req_t request, fuse_ino_t number) {
   fuse_reply_readlink(request, NodeOf(request, number).file.link_target.c_str());
 }
 
-// The entries come with their attributes, so restic's visit of an unchanged file needs no request.
+// Answers FUSE's readdirplus. The entries come with their attributes, so restic can examine an
+// unchanged file without a further request.
 void ReadFolder(fuse_req_t request, fuse_ino_t number, std::size_t size, off_t next,
                 fuse_file_info* /*file*/) {
   std::string buffer(size, '\0');
@@ -163,9 +164,9 @@ fuse_session* Mount(const std::string& mount_point, View* view) {
   return session;
 }
 
-// If this process is killed, restic must die before it sees all files vanish. So a child keeps the
-// FUSE connection open until the kernel kills both. restic cannot hold the connection itself,
-// because no signal interrupts its wait for a FUSE answer.
+// Forks a child that keeps the FUSE connection open. If this process is killed, the kernel then
+// kills the child and restic, and restic does not see all files vanish before it dies. restic
+// cannot hold the connection itself, because no signal interrupts its wait for a FUSE answer.
 void HoldConnection() {
   const pid_t parent = getpid();
   const pid_t child = fork();

@@ -50,7 +50,8 @@ Result<bool> TryRepository(Job& job, bool may_create, bool changes_repository,
   }
   if (kit::IsOnStandby(*job.Read())) return false;
   SWARM_RETURN_IF_ERROR(repository.TryToWrite());
-  // The cluster that wrote the repository's last generation may still be running.
+  // Begin a new generation (generations.h), so that the cluster that last wrote to the repository
+  // stops writing if it is still running.
   if (changes_repository && settings->generation() > 0)
     SWARM_RETURN_IF_ERROR(BeginGeneration(job, NowMs(job), settings));
   return false;

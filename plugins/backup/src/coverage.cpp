@@ -189,7 +189,8 @@ void SetTimes(const api::BackupSettings& settings, WallTime now, Item* item) {
   const WallTime last = saved.has_good_at()
                             ? ToWallTime(saved.good_at())
                             : std::max(item->created_at, ToWallTime(settings.enabled_at()));
-  // A clock that was ahead must not put off all backups.
+  // If the last backup lies in the future, the clock was ahead when it was made. The next backup is
+  // then due at once.
   const WallTime due = last > now + std::chrono::hours(1) ? now - kLongestDelay : next(last);
   item->next_at = due;
   item->overdue_at = std::min(next(due), due + kLongestDelay);

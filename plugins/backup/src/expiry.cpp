@@ -67,8 +67,8 @@ Status DetachCompanions(const Repository& repository, const History& all, const 
   return Status::Ok();
 }
 
-// Returns the backups that would have expired if all had been made with the current policy, or with
-// `keep`.
+// Returns the backups in `named` that would have expired if all had been made with the retention
+// `keep`. If `keep` is empty, each volume's current retention applies.
 History BeyondPolicy(History named, const Items& items, const std::string& keep,
                      const cron::Zone& zone) {
   std::map<std::string, std::string> policies;

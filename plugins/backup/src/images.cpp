@@ -137,7 +137,8 @@ Result<std::vector<std::string>> SaveImages(Job& job, const Repository& reposito
       ids.push_back(LastingIdOf(*old));
       continue;
     }
-    // A deployer's backup may save the state too, but must not reveal the images of other stacks.
+    // Name the image only to an admin. A deployer's backup may save the cluster's state too, but
+    // must not reveal the images of other stacks.
     job.Begin(job.is_admin() ? "saving image " + name : "saving images", image.size());
     const Status whole = CheckWholeCopy(job, image);
     const auto saved = repository.Save(backup, [&](const Sink& sink) {

@@ -29,7 +29,8 @@ struct JobContext {
   std::atomic<bool> stopping = false;
   // Held by a job that writes to the repository, or has temporary volumes for a verification.
   std::mutex writing{};
-  // Shared by jobs that read backups, because a prune moves their data.
+  // Jobs that read backups hold this lock shared. A prune holds it exclusively, because it moves
+  // the data of backups.
   std::shared_mutex reading{};
 };
 

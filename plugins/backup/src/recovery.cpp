@@ -77,7 +77,8 @@ bool HasOwnContent(Job& job, const Item& item) {
          });
 }
 
-// The copies of a global service are not replicas, so a copy with files counts as missing.
+// Handles a lost node's copy that no remaining node can take (see HasCopyOnEachNode). Adds it to
+// `missing` unless its backup is empty, because the copies of a global service hold different data.
 void NoteSurplusCopy(const History& good, const Item& item, api::Recovery* recovery,
                      std::vector<std::string>* missing) {
   const auto found = RestorationOf(good, item);

@@ -100,7 +100,7 @@ Status Repository::Open() const {
 
 Status Repository::Create() const { return restic_.Run({{"init"}}); }
 
-// The command takes a lock, which tests both writing and deleting.
+// `restic key list` creates and removes a lock file, which tests both writing and deleting.
 Status Repository::TryToWrite() const { return RunLocked({{"key", "list"}}); }
 
 Result<History> Repository::List() const {

@@ -202,7 +202,7 @@ kit::Reconciled RepositoryService::StartWhatIsDue() {
     return {};
   }
   const auto recovery = kRecovery.Get(*view, kOnlyKey);
-  // A new leader waits until the nodes have reported.
+  // An item is not due while its node's state is unknown, so a new leader waits for the nodes.
   const auto is_due = [&](const Item& item) {
     const auto node = view->Get<pb::Node>(item.copy.node_id());
     return item.next_at <= context_.Now() &&
@@ -211,7 +211,7 @@ kit::Reconciled RepositoryService::StartWhatIsDue() {
   };
   const bool may_write = !kit::IsOnStandby(*view) && !settings->has_superseded_at();
   if (has_scheduled_job_ || context_.SteadyNow() < no_scheduled_job_until_) {
-    // The next poll looks again.
+    // Start no job now. The next poll checks again.
   } else if (recovery && IsRecoveryDue(*view, *recovery)) {
     StartJob(nullptr, Needs::kWriting, ContinueRecovery);
   } else if (may_write && std::ranges::any_of(items, is_due)) {

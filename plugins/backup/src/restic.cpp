@@ -86,7 +86,8 @@ class ResticProcess {
       given = Pump({}, true);
       if (given.ok() && output_) given = command_.answer(std::exchange(request_, ""), write);
     }
-    // Once restic has exited, its own error is more useful.
+    // Return an input error only while restic runs. Once it has exited, its own error is more
+    // useful.
     if (output_) SWARM_RETURN_IF_ERROR(given);
     if (given.ok()) (void)base::WriteAll(control_.get(), "\n");
     input_.Reset();
@@ -319,7 +320,7 @@ Status ResticError(const RepositoryAccess& access, std::string error_output) {
   const bool untrusted = has("unknown authority");
   const bool full =
       has("no space left") || has("Insufficient Storage") || has("quota") || has("SSH_FX_FAILURE");
-  // If ssh exits at once, restic may lose ssh's message.
+  // If ssh exits at once, restic may lose ssh's message and report only "file already closed".
   const bool ssh =
       has("Host key verification") || has("file already closed") || has("Permission denied (");
   ReplaceAll(error_output, PasswordIn(access.address()), "***");

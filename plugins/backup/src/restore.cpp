@@ -59,8 +59,8 @@ Status BackupRestorer::Restore(const RestoreRequest& request) noexcept {
   const Result<std::string> restored = ReadFile(files_, marker);
   const bool member =
       files_.Exists(state_dir + "/certificates") || files_.Exists(state_dir + "/raft");
-  // The marker stays if the node has left the cluster, because a later start may still have
-  // --restore.
+  // A start without --restore removes the marker. The marker stays if the node has left the
+  // cluster, because a later start may have --restore again.
   if (request.file.empty()) return restored.ok() && member ? files_.Remove(marker) : Status::Ok();
 
   if (restored.ok() && *restored == request.file) {

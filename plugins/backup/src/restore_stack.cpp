@@ -119,7 +119,8 @@ bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
   const std::string& name = wanted.volume().name();
   if (!IsReady(*job.Read(), wanted.node_id()) && job.Read()->Get<pb::Node>(wanted.node_id()))
     return false;
-  // The folder to which a volume is bound keeps its files when the volume is deleted.
+  // If the volume is bound to a folder, probe the folder, which keeps its files when the volume is
+  // deleted.
   if (!FolderOf(wanted).empty() && IsReady(*job.Read(), wanted.node_id())) {
     const auto probe = ProbeFolderOf(job, wanted);
     return probe && (probe->state() == api::FolderProbe::MISSING ||
@@ -136,7 +137,8 @@ Status RestoreAbsentVolumes(Job& job, const api::BackupSettings& settings,
   auto chosen = ChooseBackups(job, settings, request, false);
   if (chosen.status().code() == Code::kNotFound) return Status::Ok();
   SWARM_RETURN_IF_ERROR(chosen.status());
-  // No task would mount these volumes again. WarnOfSlotVolumes says how to get their files back.
+  // Skip the anonymous volumes of slots: a re-created service mounts volumes with other names
+  // (slot_volumes.h). WarnOfSlotVolumes says how to get their files back.
   std::erase_if(*chosen, [&saved](const Restoration& one) {
     return std::ranges::any_of(saved, [&one](const api::LocalVolume& copy) {
       return copy.volume().has_slot() &&
@@ -198,7 +200,8 @@ class StackBuilder {
     api::ApplyReleaseRequest request;
     request.set_stack(stack);
     std::map<std::string, std::uint32_t> steps;
-    // These steps write nothing, but the new services may have to wait for them.
+    // Add a step for each service that still exists. These steps write nothing, but the new
+    // services may have to wait for them.
     for (const auto& [name, service] : existing) {
       steps.emplace(name, steps.size());
       api::ReleasePlan::Step& step = *request.mutable_plan()->add_steps();
@@ -310,7 +313,8 @@ class StackBuilder {
                            job_.Call<api::ListImagesResponse>("/swarmd.v1.Images/ListImages",
                                                               api::ListImagesRequest()));
     std::string tagged = rollout::DigestsOfTags(present).by_tag[image];
-    // The list also has the images that only lost nodes had.
+    // An image is available only if a ready node has it. `present` also lists the images that only
+    // lost nodes had.
     const auto is_available = [&](const std::string& wanted) {
       return std::ranges::any_of(present.images(), [&](const api::Image& one) {
         return one.digest() == wanted && std::ranges::any_of(one.nodes(), [&](const auto& node) {

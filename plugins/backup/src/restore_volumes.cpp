@@ -56,7 +56,7 @@ bool HasWriteAheadLog(const Repository& repository, const Backup& backup, const 
     return start.size() > kWriteVersionAt ? Status(Code::kCancelled, "the header is read")
                                           : Status();
   };
-  // The caller's own read reports any real error.
+  // Ignore a read error here. The caller reads the same file, and reports any real error.
   if (!part.empty())
     (void)repository.Read(backup, read_start, {.path = part, .unwraps_file = true});
   return start.size() > kWriteVersionAt && start.starts_with(kMagic) && start[kWriteVersionAt] == 2;
@@ -82,8 +82,8 @@ Status CheckNeedsNoOptions(const Reader& store, const Restoration& one) {
               "`. Add --as NAME to restore into a plain volume instead"};
 }
 
-// Fails if the restore would replace the repository by its older self. The folder of a lost worker
-// counts too, because it may be restored on a manager.
+// Fails if the target contains the backup repository, which the restore would replace by an older
+// version. The folder of a lost worker counts too, because it may be restored on a manager.
 Status CheckSparesRepository(const Reader& store, const api::LocalVolume& target) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(store));
   if (!ContainsRepository(target.volume(), settings) ||

@@ -184,8 +184,8 @@ Status RunBackup(Job& job, const api::BackupRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
   SWARM_RETURN_IF_ERROR(RefreshVolumes(job, settings));
   SWARM_ASSIGN_OR_RETURN(const auto groups, RequestedGroups(job, settings, request));
-  // A user who names a volume accepts its present files, so clear the problems about an emptied
-  // volume or a failed restore.
+  // A user who backs up a volume by name accepts its present files, so clear the problems about an
+  // emptied volume or a failed restore.
   for (const Items& group : request.name().empty() ? std::vector<Items>() : groups) {
     for (const Item& item : group) {
       if (item.name() != request.name()) continue;

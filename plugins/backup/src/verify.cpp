@@ -244,7 +244,8 @@ Status VerifyGroups(Job& job, const api::BackupSettings& settings,
       return job.Now();
     };
     const Result<WallTime> outcome = verify();
-    // A volume that was never saved is reported as a different problem.
+    // Record no failed verification if a volume was never saved. That is reported as another
+    // problem.
     if (outcome.ok() || std::ranges::all_of(group, [](const Item& item) {
           return item.status.saved().has_good_at();
         }))

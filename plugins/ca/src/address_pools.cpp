@@ -14,7 +14,8 @@ using base::IpPrefix;
 
 // This file lists the routes of all tables, including the machine's own addresses.
 constexpr std::string_view kRoutesFile = "/proc/net/fib_trie";
-// About 50,000 routes. The file is sorted, so a router's 10.0.0.0/8 is near its beginning.
+// Enough for about 50,000 routes. The file is sorted by address, so the routes in 10.0.0.0/8 are
+// read even on a router that has more.
 constexpr std::size_t kMostRouteBytes = std::size_t{4} << 20;
 // Shorter prefixes are default routes, which VPNs also write as 0.0.0.0/1 and 128.0.0.0/1.
 constexpr int kShortestRoutePrefix = 8;

@@ -233,7 +233,8 @@ void Client::Send(const CallPtr& call) {
           last_renewal_->CloseSend();
         }
         if (reply.ok() && !IsFromForeignEtcd(*reply)) return call->done(reply);
-        // A channel reconnects by itself, so it may have reached a different etcd cluster.
+        // A successful reply gets here only if it is from a different etcd cluster, which a channel
+        // may reach when it reconnects by itself.
         if (reply.ok()) {
           return Fail(call, Diagnose(connection, {Code::kUnavailable, "another cluster answers"}));
         }

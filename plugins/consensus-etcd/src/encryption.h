@@ -28,7 +28,7 @@ std::vector<std::string> LogKeysOf(const NodeInfo& node);
 records::Group NewGroup(Random& random);
 // Adds a member with a new id.
 records::Member& AddMember(records::Group& group, const std::string& node_id, Random& random);
-// Return null if there is no such member.
+// Both return null if there is no such member.
 const records::Member* FindMember(const records::Group& group, std::uint64_t id);
 const records::Member* FindNode(const records::Group& group, const std::string& node_id);
 

@@ -117,8 +117,8 @@ void EtcdConsensus::Stop(Function<void()> done) noexcept {
     log_reader_.Cancel();
     saving_ = false;
     if (running_) SaveProgress();
-    // Revoking the lease lets the next manager lead at once. `done` is queued behind the write of
-    // the local file.
+    // Halt revokes the lease, which lets the next manager lead at once. `done` is queued behind the
+    // write of the local file.
     Halt([this, done = std::move(done)]() mutable { context_.background->Post(std::move(done)); });
   });
 }

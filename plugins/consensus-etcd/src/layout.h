@@ -25,7 +25,8 @@ inline std::string Sortable(std::uint64_t number) { return base::FormatHex(numbe
 
 class Layout {
  public:
-  // The version "v1" also separates two clusters if one's prefix begins with the other's.
+  // All keys are below PREFIX/v1/. The "v1" also keeps the keys of two clusters apart if one
+  // cluster's prefix begins with the other cluster's prefix.
   explicit Layout(const std::string& prefix)
       : root_(prefix + (prefix.ends_with('/') ? "v1/" : "/v1/")) {}
 

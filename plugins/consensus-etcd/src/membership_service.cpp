@@ -156,8 +156,8 @@ void MembershipService::Admit(const std::string& node_id, v1::JoinSharedLogReque
     const bool changed = !known || new_key || member.address() != request.address();
     member.set_address(request.address());
     if (new_key) member.set_public_key(request.public_key());
-    // Replace the data key, which encrypts the log. The member's former key decrypts it, and may
-    // have been on a disk unencrypted.
+    // Replace the data key, which encrypts the log. The member's former key can decrypt the data
+    // key, and may have been stored on a disk unencrypted.
     if (known && new_key) RotateKey(group, last_index, true, *context_.random);
     return changed;
   };

@@ -148,8 +148,8 @@ bool Replica::ApplyEvent(const api::Event& event) {
   return batch.ok() && ApplyBatch(*std::move(batch)).ok();
 }
 
-// Parts of the log are deleted only with a new snapshot. If they are missing twice under the same
-// snapshot, they are lost.
+// If a part of the log is missing or damaged, syncs again, because a new snapshot may have deleted
+// that part. If it happens twice under the same snapshot, the part is lost and the log is refused.
 void Replica::OnLoadError(const Status& why) {
   if (why.code() != Code::kNotFound && why.code() != Code::kDataLoss) return Retry(why);
   if (std::exchange(incomplete_at_, state_.snapshot.revision) != state_.snapshot.revision) {

@@ -71,7 +71,8 @@ EtcdSavedLog::EtcdSavedLog(Runtime& runtime, Network& network, Options options, 
 Result<SavedContent> EtcdSavedLog::Read(const NodeInfo& node) noexcept {
   SWARM_ASSIGN_OR_RETURN(records::LocalState local,
                          LoadLocalState(runtime_.files(), node.state_dir));
-  // Whether an older log may be used is decided when consensus starts.
+  // Accept a log that is older than this manager has seen. Consensus decides at its start whether
+  // that log may be used.
   local.clear_index();
   local.clear_group_version();
   Context context(runtime_, network_, options_, node, log_);

@@ -142,8 +142,9 @@ bool ClusterProblems::CheckNodeCertificate(const pb::Node& node, bool may_parse,
     }
   }
   if (known.hash == hash && now < known.warn_at) return parse;
-  // After the expiry, either the node is down, or it is a manager that has signed itself a new
-  // certificate, which is not stored.
+  // Report nothing if the certificate has not been parsed or has expired. After the expiry, either
+  // the node is down, or it is a manager that has signed itself a new certificate, which is not
+  // stored.
   if (known.hash != hash || now >= known.end) {
     out->undecided.insert("certificate/" + node.id());
   } else {

@@ -69,8 +69,8 @@ void AddFaults(const network_report::Report& report, ProblemList* out) {
     AddFaultsOfNode(node, faults, out);
     without_routes.push_back(plugin_list::NameOf(node));
   }
-  // Also list the faults among the checks that were not made. A grant that is limited to stacks
-  // sees that list, but no problems of nodes.
+  // Also mention the faults in the list of checks that were not made. A grant that is limited to
+  // stacks sees that list, but does not see the problems of nodes.
   if (!without_routes.empty())
     out->unchecked.push_back("whether tasks reach each other, because of network faults at " +
                              SomeNames(without_routes));

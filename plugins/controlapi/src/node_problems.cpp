@@ -32,7 +32,8 @@ class NodeReview {
 
   void Run() {
     const auto state = node_.status().state();
-    // A new leader does not know yet which nodes are alive, and only live nodes report conditions.
+    // The health of a node that is not ready is undecided: a new leader does not know yet which
+    // nodes are alive, and only live nodes report conditions.
     if (state != pb::NodeStatus::READY) out_->undecided.insert("node/" + node_.id());
     // The leader sets the condition `cloned` itself, so it is valid even if the node is not ready.
     const auto& engine = node_.description().engine().labels();
@@ -206,7 +207,7 @@ void AddSafeMode(const LeaderFacts& facts, ProblemList* out) {
 }
 
 void AddIfManagersDiffer(std::vector<const pb::Node*> nodes, ProblemList* out) {
-  // Managers also differ during an upgrade, so allow this much time.
+  // Managers also differ during an upgrade, so the notification waits this long.
   constexpr Duration kUpgradeTime = std::chrono::hours(1);
   std::erase_if(nodes,
                 [](const pb::Node* node) { return node->spec().desired_role() != pb::MANAGER; });

@@ -136,7 +136,8 @@ void ProblemService::EndAnswer(CheckRunner::Results of_plugins) {
                              .command = "systemctl kill --kill-who=main --signal=KILL swarmd",
                              .run_on = host_.node().node_id});
   }
-  // Search all problems, because the core also reports hung optional plugins under this key.
+  // Search all problems, not only those just added: swarmd's core reports hung optional plugins
+  // with the same form of key.
   for (const Problem& problem : list.problems) {
     if (problem.key != ProblemKey("plugin", problem.name, "hung")) continue;
     list.unchecked.push_back("whatever the plugin " + problem.name + " watches");

@@ -91,8 +91,8 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
   using reasons::TaskReason;
   const TaskReason reason = reasons::ReasonOfError(error);
   if (const auto wait = reasons::DataWaitOf(error); wait && state <= pb::STARTING) {
-    // Suggest the error's command only if the data's node is drained or paused. The other remedies
-    // need a file, or give up the data.
+    // Suggest the command that the error quotes only if the data's node is drained or paused. The
+    // remedies for other obstacles need a file, or give up the data.
     const bool inactive =
         wait->obstacle == DataObstacle::kNodeDrained || wait->obstacle == DataObstacle::kNodePaused;
     // Only the scheduler writes a pending task's error, but the node's name in it must be checked,
@@ -121,7 +121,8 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
 }  // namespace
 
 std::string RollbackCommand(const Problem& of_service) {
-  // Only the service's name is known to be safe in a shell, so the stack must be a prefix of it.
+  // Use the stack's name only if it is a prefix of the service's name, because only the service's
+  // name is known to be safe in a shell.
   return !of_service.stack.empty() && of_service.name.starts_with(of_service.stack + "_")
              ? "swarmctl stack rollback " + of_service.stack
              : "swarmctl service rollback " + of_service.name;

@@ -22,8 +22,8 @@ using task_counts::Verdict;
 // A task that fails once is usually replaced within this time.
 constexpr Duration kServiceNotifyDelay = std::chrono::seconds(15);
 
-// Each update gets its own problem key. An update's problem has no recovery message, and the key of
-// such a problem must not be reused.
+// Returns a problem key that is unique to this update. An update's problem has no `recovery` text,
+// and the key of a problem without that text must not be reused.
 std::string UpdateKey(const pb::Service& service) {
   const pb::UpdateStatus& update = service.update_status();
   return ProblemKey("service", service.id(),
@@ -64,7 +64,7 @@ Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& unr
                     (answers ? "The machine answers, so the task probably still serves"
                              : "The task may still serve"));
   problem.recovery = "is monitored again";
-  // The node's own problem is notified at once, and says enough about a short outage.
+  // Notify late: the node's own problem is notified at once, which is enough for a short outage.
   problem.notify_after = std::chrono::minutes(5);
   problem.severity = Severity::kDegraded;
   problem.since = ToWallTime(unreachable_node.meta().updated_at());
@@ -106,7 +106,8 @@ void AddServiceWithoutNode(const pb::Service& service, const View& view, const L
   problem.recovery = "has a node again";
   problem.notify_after = kServiceNotifyDelay;
   problem.command = "swarmctl service inspect " + problem.name;
-  // A service that never had a task may be waiting for nodes that join later.
+  // It is an outage only if the service has a task. A service that never had a task may be waiting
+  // for nodes that join later.
   (void)view.FindTasks(By::Service(service.id()), [&problem](const TaskPtr& /*task*/) {
     problem.severity = Severity::kOutage;
     return false;
@@ -116,8 +117,9 @@ void AddServiceWithoutNode(const pb::Service& service, const View& view, const L
 void AddIfPaused(const Verdict& verdict, WallTime now, ProblemList* out) {
   const pb::Service& service = *verdict.service;
   const auto update = service.update_status().state();
-  // The update may be complete: the task that paused it may have been the last to be replaced, and
-  // may have been restarted since.
+  // Do not report an old paused update of a service that is running. The update may in fact be
+  // complete: the task that paused it may have been the last to be replaced, and may have been
+  // restarted since.
   const bool over =
       verdict.state >= State::kRunning &&
       ToWallTime(service.update_status().started_at()) < now - std::chrono::minutes(1);

@@ -15,7 +15,8 @@ namespace swarm::controlapi {
 Problem ProblemOf(const pb::Service& service, std::string key, std::string summary,
                   std::string detail);
 
-// A replicated service is stopped on request, but a global service only because no node suits it.
+// Returns whether the service is global and no node suits it. That is the only reason for which a
+// global service is stopped, whereas a replicated service is stopped on request.
 inline bool RunsNowhere(const task_counts::Verdict& verdict) {
   return verdict.state == task_counts::State::kStopped && verdict.service->spec().has_global();
 }

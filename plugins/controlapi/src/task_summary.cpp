@@ -34,8 +34,8 @@ class TaskSample {
       const auto& in_trouble = tasks.unplaced.empty() ? tasks.failed : tasks.unplaced;
       if (!in_trouble.empty()) AddSlotOf(**in_trouble.begin());
     }
-    // The smallest services come first, so that the larger services share the unused part of the
-    // sample.
+    // Sample the smallest services first, so that the larger services share the part of the sample
+    // that the small services leave unused.
     std::vector<const swarmd::v1::ServiceTaskCounts*> services;
     for (const auto& service : out_->services()) services.push_back(&service);
     std::ranges::stable_sort(services, {}, &swarmd::v1::ServiceTaskCounts::tasks);

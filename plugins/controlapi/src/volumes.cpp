@@ -61,7 +61,7 @@ void CreateVolume(Call call, std::shared_ptr<const pb::CreateVolumeRequest> requ
       });
 }
 
-// Presence counts: an empty requirement differs from an absent one.
+// Compares an optional field of two messages. An empty field differs from an absent field.
 template <class Message>
 bool SameField(bool has_a, const Message& a, bool has_b, const Message& b) {
   return has_a == has_b && Same(a, b);

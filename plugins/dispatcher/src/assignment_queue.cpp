@@ -30,7 +30,8 @@ AssignmentQueue::AssignmentQueue(Parts parts)
 
 void AssignmentQueue::Add(const std::shared_ptr<Assignee>& assignee, std::uint64_t size) {
   const std::uint64_t bit = std::bit_floor(std::max<std::uint64_t>(size, 1));
-  // A message has all changes of its node, so an existing entry for a smaller service is enough.
+  // Do not queue the node again if it is already queued for a service of at most this size class
+  // (power of two). Its next message has all its changes.
   if ((assignee->queued & (bit | (bit - 1))) != 0) return;
   assignee->queued |= bit;
   queue_.Push({assignee, bit}, size);

@@ -58,9 +58,9 @@ class AssignmentQueue {
   std::unordered_map<std::string, Unanswered> unanswered_;  // by node
   std::deque<std::pair<SteadyTime, std::string>> unanswered_order_;
   std::size_t unanswered_tasks_ = 0;
-  // The messages sent for large services since the timer last fired. Their limit is the rate of one
-  // kServeInterval, however late the timer fires. So a busy manager sends fewer and fuller
-  // messages, which cost less per task.
+  // The messages sent for large services since the timer last fired. The limit is the number that
+  // the rate allows in one kServeInterval, however late the timer fires. So a busy manager sends
+  // fewer and fuller messages, which cost less per task.
   std::int64_t large_messages_ = 0;
   Duration timer_delay_{};  // a moving average of how late the timer fires
   std::unique_ptr<Timer> timer_;

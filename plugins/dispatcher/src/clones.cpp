@@ -84,9 +84,9 @@ bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
     stream->Finish({Code::kUnavailable, "another session of this node is being opened"});
     return true;
   }
-  // A clone behind the same address is at first taken for a restart. The agent that lost its
-  // session to the clone then reconnects, and takes the node back. If the other agent tries to take
-  // it back too, both are alive, so one is a clone.
+  // A clone behind the same address is at first taken for a restart, and gets the session. The
+  // displaced agent then reconnects, and takes the session back. If the agent that this displaces
+  // tries the same, both agents are alive, so one of them is a clone.
   const bool suspect =
       record->WasDisplaced(request.session_id()) ? record->retaken : address != served;
   if (!suspect || record->sessions.empty() || !UnderstandsRefusal(request) ||
@@ -146,7 +146,7 @@ void Hub::ShowClone(const std::string& node_id, const std::string& message) {
   } else {
     AwaitEndOfClone(node_id, message);
   }
-  // This is not written as a status report, because the node's state does not change.
+  // Write the condition directly, not as a status report, because the node's state does not change.
   const auto write = [node_id, message](Transaction& tx) {
     const auto stored = tx.Get<pb::Node>(node_id);
     if (!stored || CloneOf(*stored) == message) return Status::Ok();

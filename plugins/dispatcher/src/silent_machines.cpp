@@ -32,8 +32,8 @@ void Hub::OnSilentMachine(const attachment::SilentMachine& machine) {
 
 void Hub::MarkSilentMachinesDown() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
-  // Other nodes take about this long to confirm that a machine is unreachable, so a timeout that is
-  // no longer than this has already passed.
+  // Other nodes take about this long to confirm that a machine is unreachable. If `allowed` is no
+  // longer than this, it counts as having passed once the confirmation arrives.
   constexpr Duration kConfirmationTime = std::chrono::seconds(5);
   const Duration allowed = std::max(period_, silence_timeout_);
   for (const auto& [id, since] : std::exchange(silent_machines_, {})) {
@@ -54,8 +54,9 @@ void Hub::MarkSilentMachinesDown() {
                       {{"node.id", id}, {"address", record->node->status().addr()}});
       MarkDown(id);
     } else if (no_mass_loss || now < std::max(since, watches_since_) + period_ + period_ / 5) {
-      // Check again later, but only for a while. After that it is a mass loss, and the nodes that
-      // return last must not be marked down for being late.
+      // Check again later. If a mass loss is still not ruled out after about a heartbeat period,
+      // stop checking: the nodes that return last from a mass loss must not be marked down for
+      // being late.
       silent_machines_[id] = since;
     }
   }

@@ -213,7 +213,7 @@ std::int64_t NumberIn(const Json& object, std::string_view name) {
   if (field == nullptr || !field->is_number()) return 0;
   constexpr double kNearlyLargest = 9e18;
   const double near = std::clamp(field->get<double>(), -kNearlyLargest, kNearlyLargest);
-  // A double has too few digits for times in nanoseconds.
+  // Read an integer directly, because a double has too few digits for times in nanoseconds.
   const bool exact = field->is_number_integer() && std::abs(near) < kNearlyLargest;
   return exact ? field->get<std::int64_t>() : static_cast<std::int64_t>(near);
 }

@@ -70,8 +70,8 @@ Result<std::unique_ptr<LocalSocket>> LocalSocket::Create(InstanceContext& contex
 
   const Settings& settings = context.settings();
   const bool version2 = ConfigVersionOf(context) >= 2;
-  // If the node has an engine, tasks lose nothing by getting this socket in place of the engine's,
-  // because it forwards their requests.
+  // Tasks that mount Docker's socket can be given this socket instead. On a node with an engine
+  // they lose nothing by that, because this socket forwards their requests to the engine.
   const std::string& engine = settings.GetString("engine");
   const bool has_engine = !engine.empty() && engine != "auto";
   const std::string& for_tasks = settings.GetString("task_socket");

@@ -155,7 +155,7 @@ Async<Status> Attachments::Sync(const std::string& id) {
     SWARM_CO_RETURN_IF_ERROR(co_await Disconnect(container));
   } else {
     const Status connected = co_await Connect(container, addresses);
-    // If the container has exited meanwhile, the engine's event triggers the next Sync.
+    // Ignore the error if the container has exited: the engine's event triggers the next Sync.
     if (!connected.ok()) co_return CheckProcessIsRunning(container).ok() ? connected : Status();
   }
   // Release the container's old addresses only now that it has stopped using them.
@@ -205,7 +205,7 @@ Async<Status> Attachments::Disconnect(const StandaloneContainer& container) {
 
 Async<Status> Attachments::OpenGate(const StandaloneContainer& container) {
   const std::string pipe = gates_folder_ + "/" + container.gate + "/pipe";
-  // A task's gate is not in `gates_folder_`, because the task's executor opens it.
+  // Skip the container of a task. Its executor opens its gate, which is not in `gates_folder_`.
   if (container.pid == 0 || container.gate.empty() || !parts_.runtime.files().Exists(pipe)) {
     co_return Status();
   }

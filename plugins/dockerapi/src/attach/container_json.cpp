@@ -83,7 +83,7 @@ void ShowAddress(const std::string& network_id, const TaskAddress* place, Json& 
   endpoint["MacAddress"] = mac;
   endpoint["GlobalIPv6PrefixLen"] = 0;
   for (const char* none : {"Gateway", "IPv6Gateway", "GlobalIPv6Address"}) endpoint[none] = "";
-  // A missing field becomes null.
+  // Add these fields as null if they are missing.
   for (const char* kept : {"IPAMConfig", "Links", "Aliases", "DriverOpts"}) endpoint[kept];
 }
 

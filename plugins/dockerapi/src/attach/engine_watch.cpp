@@ -34,7 +34,7 @@ Async<Result<Json>> ListFromEngine(Engine& engine, const Request& request) {
 Async<Attachments::Lock> Attachments::LockStandIns() {
   const std::string key = kStandInsLock;
   Lock lock = co_await LockContainer(key);
-  // After a restart, Start watches the engine only if this folder exists.
+  // Create the folder now: after a restart, Start watches the engine only if this folder exists.
   std::error_code ignored;
   std::filesystem::create_directories(gates_folder_, ignored);
   BeginWatch();
@@ -66,7 +66,7 @@ Status Attachments::AddGate(const Json& image, Json* body) {
                          companion::FindProgram(parts_.runtime.files(), "swarm-gate", ""));
   const std::string folder = gates_folder_ + "/" + NewId(*random_);
   const std::string pipe = folder + "/pipe";
-  // The container's program may run as any user.
+  // Let every user read the pipe, because the container's program may run as any user.
   if (mkdir(folder.c_str(), 0711) != 0 || mkfifo(pipe.c_str(), 0) != 0 ||
       chmod(pipe.c_str(), 0444) != 0) {
     return {Code::kFailedPrecondition, "cannot make " + pipe + ": " + std::strerror(errno)};

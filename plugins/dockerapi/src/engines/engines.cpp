@@ -10,7 +10,7 @@ namespace swarm::dockerapi {
 Result<std::unique_ptr<Engines>> Engines::Create(Runtime& runtime, AsyncScope& scope,
                                                  const std::string& own, Logger logger) {
   std::unique_ptr<Engines> out(new Engines(runtime, scope, std::move(logger)));
-  // The configuration has already replaced "auto" if it found an engine.
+  // "auto" means no engine here: if the configuration finds an engine, it replaces that value.
   if (own.empty() || own == "auto") return out;
   auto address = engine::ParseAddress(own);
   if (!address.ok()) return address.status().WithContext("engine");

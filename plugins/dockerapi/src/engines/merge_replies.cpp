@@ -125,7 +125,8 @@ Async<Status> MergeFromEngines(Engines& engines, const Request& request, Json* w
 
 Async<Result<Json>> ListLocalNetworks(Engines& engines, const Request& request) {
   const EngineReplies replies = co_await FanOut(engines, request);
-  // Every engine has bridge, host and none, which are shown once unless the client names a type.
+  // Every engine has the networks bridge, host and none. Show each only once, unless the request
+  // has the filter `type`.
   const bool by_type = FindField(base::ParseJson(request.Query("filters")), "type") != nullptr;
   std::set<std::string> predefined;
   const auto wanted = [&](const Json& network) {

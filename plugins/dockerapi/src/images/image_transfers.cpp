@@ -197,7 +197,8 @@ AsyncResponse SaveImage(Api& api, const Call& call) {
   const std::string name(call.object.empty() ? call.request.Query("names")
                                              : std::string_view(call.object));
   SWARM_CO_ASSIGN_OR_RETURN(const StoredImage image, FindStoredImage(api, name));
-  // An archive without a name could not be loaded into a cluster.
+  // Name the image in the archive by one of its tags, because an archive without a name could not
+  // be loaded into a cluster.
   const auto tagged = std::ranges::find_if(image.rows, IsTagName, &images::ImageInfo::name);
   const std::string tag = tagged != image.rows.end() ? tagged->name : "";
   const Future<Result<images::Archive>> saved;

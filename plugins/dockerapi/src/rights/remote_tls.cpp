@@ -86,7 +86,8 @@ void IdentifyClients(RemoteClients clients, http::ServerTls* tls) {
   if (clients.all_interfaces) AddInterfaceAddresses(&clients.names);
   tls->credentials = [clients = std::move(clients)] {
     std::vector<std::string> names = clients.names;
-    // A node may enter its cluster long after it has begun to listen.
+    // Look up the address each time: a node may enter its cluster long after it has begun to
+    // listen.
     names.push_back(clients.membership.Look().address);
     std::erase(names, "");
     std::ranges::sort(names);

@@ -40,9 +40,10 @@ std::unique_ptr<http::Transport> RegistryTransport(Runtime& runtime,
   return http::Bound(std::move(transport), ToLoop(loop));
 }
 
-// Fails for an image that was loaded into the cluster, unless the cluster has defaults 1 or 2. A
-// client that gets no digest keeps the tag, so its service runs the loaded image and not the
-// registry's image of that name. Every manager has all loaded images.
+// Fails for an image that was loaded into the cluster, unless the cluster has defaults 1 or 2. The
+// client then gets no digest and keeps the tag, so its service runs the loaded image and not the
+// registry's image of that name. A local lookup is enough, because every manager has all loaded
+// images.
 Async<Status> CheckIsNotLoaded(Api& api, const std::string& name) {
   if (api.images == nullptr || !api.manager.active() || !IsTagName(name)) co_return Status::Ok();
   const auto image = FindStoredImage(api, name);

@@ -251,8 +251,8 @@ Json CopyToJson(const LocalVolume& copy, const std::string& name) {
   out["UsageData"]["RefCount"] = std::max(copy.tasks_size(), IsNeeded(copy) ? 1 : 0);
   out["UsageData"]["Size"] =
       volume.has_size() ? static_cast<std::int64_t>(volume.size().disk_bytes()) : -1;
-  // Only the leader knows the state and the users. Only copies from the leader's list have a
-  // hostname.
+  // Add the Status only for a copy from the leader's list, because only the leader knows the state
+  // and the users. Only those copies have a hostname or a `node_state` other than READY.
   if (!copy.hostname().empty() || copy.node_state() != LocalVolume::READY)
     AddCopyStatus(copy, &out);
   return out;

@@ -174,8 +174,8 @@ class ContainerListing {
     engine_request_.query.emplace("filters", base::WriteJson(filters));
   }
 
-  // Returns a failure of the node's only engine with the same text as for requests that are passed
-  // straight to the engine.
+  // If the node's own engine is the only engine, words its failure as for the requests that are
+  // passed straight to that engine. Otherwise returns `status` unchanged.
   Status EngineFailure(const Status& status) const {
     if (!api_.engines.only_own()) return status;
     const std::string& socket = api_.engines.own()->endpoint().address.path;
