@@ -60,7 +60,8 @@ class EngineRegistry {
   virtual void GetAccess(const std::string& address, const std::string& claim,
                          Answer<Access> done) = 0;
   virtual void Admit(const JoinRequest& join, Answer<Admission> done) = 0;
-  // Call it when this node stops, after the engines' workers have been stopped.
+  // Gives up this node's engines if the node is a worker. A manager keeps its claims. Call it when
+  // this node stops, after the engines' workers have been stopped.
   virtual void End(Function<void()> done) = 0;
 };
 

@@ -20,8 +20,9 @@ Result<std::shared_ptr<const pb::Resource>> FindClaimed(const Reader& reader,
                                                         const std::string& worker,
                                                         const own::ClaimedEngine& engine);
 
-// `new_id` generates IDs. `taken` receives the offered unix sockets whose paths already name
-// engines of other nodes.
+// Adds the engines from the worker's settings to the list. If the offer is complete, also withdraws
+// the worker from the engines that it no longer offers. `new_id` generates IDs. `taken` receives
+// the offered unix sockets whose paths already name engines of other nodes.
 Status OfferEngines(Transaction& tx, const std::string& worker,
                     const own::OfferEnginesRequest& request,
                     const std::function<std::string()>& new_id, std::vector<std::string>* taken);

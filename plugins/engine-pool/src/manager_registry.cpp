@@ -16,7 +16,8 @@ namespace {
 
 constexpr Duration kControlCallTimeout = std::chrono::seconds(10);
 constexpr Duration kControlRetryDelay = std::chrono::seconds(5);
-// Changes come in bursts, such as after a start, and one list covers them all.
+// The delay before the engines are listed again. Changes come in bursts, such as after a start, and
+// one listing covers a whole burst.
 constexpr Duration kDebounce = std::chrono::milliseconds(50);
 
 bool HasLabels(const pb::Resource& record, const EngineRegistry::Labels& wanted) {

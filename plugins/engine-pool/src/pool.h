@@ -34,7 +34,8 @@ class Pool {
   ~Pool();
 
   void Start();
-  // May be called twice. `done` runs on a thread on which the pool must not be destroyed.
+  // Stops all supervisors. It may be called twice. Do not destroy the pool on the thread that runs
+  // `done`.
   void Stop(Function<void()> done);
 
  private:
@@ -42,7 +43,8 @@ class Pool {
 
   void OnSource(const std::string& source, const Addresses& engines);
   void OnRecords(const EngineRegistry::All& all);
-  // `waited` says that the delay that lets other nodes claim the engine first is over.
+  // Carries out the decision of NextTakeover for one engine. `waited` says that the delay that lets
+  // other nodes claim the engine first is over.
   void Reconcile(const std::string& address, const pb::Resource& record, bool waited);
   void Supervise(const std::string& address, const pb::Resource& record);
   void StopSupervisor(const std::string& address, StopReason reason);

@@ -21,7 +21,8 @@ inline constexpr const char* kNodeRemoved =
 // Returns the error for an engine that the cluster already knows by the address `of`.
 Status DuplicateEngine(const std::string& of);
 
-// `info` is the engine's answer to GET /info. The error says what the engine lacks.
+// Checks the engine by `info`, its answer to GET /info. An error says why the engine cannot be a
+// node.
 Result<EngineInfo> Preflight(const nlohmann::json& info, WallTime now);
 
 }  // namespace swarm::engine_pool

@@ -131,8 +131,9 @@ void WorkerRegistry::Attend() {
         }
         if (!response.ok()) return;
         if (!offered_) SendOffer();
-        // A response with the request's revision has no list, whatever revision_ is by now. Also
-        // ignore the list if another has arrived meanwhile, because this list may be older.
+        // The leader omits the list if its revision equals `asked`, so compare with `asked` and not
+        // with revision_, which may have changed. Also ignore the list if another list has arrived
+        // meanwhile, because this list may be older.
         if ((*response)->revision() != asked && generation == generation_) OnList(**response);
       });
 }
@@ -202,7 +203,8 @@ void WorkerRegistry::Set(const std::string& address, const Labels& labels) {
   *request.mutable_engine() = Claimed(address, LabelOf(record->second, kClaim));
   request.set_state(state->second);
   request.set_reason(reason->second);
-  // Update the local record, or each change of another engine would send the report again.
+  // Update the local record too. Otherwise each change of another engine would cause this report to
+  // be sent again.
   SetLabel(kState, state->second, &record->second);
   SetLabel(kReason, reason->second, &record->second);
   Call<own::ReportEngineResponse>("ReportEngine", kLeaderCallTimeout, std::move(request),

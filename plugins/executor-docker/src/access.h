@@ -63,7 +63,8 @@ Status AccessFailure(const engine::Reply& reply);
 void SendDetached(engine::Client& client, engine::Request request, engine::ReplyDone done);
 std::unique_ptr<engine::RawCall> MakeRawCall(const RunningContainer& container,
                                              const engine::Request& request);
-// Calls RawCall::Begin on behalf of a channel.
+// Calls RawCall::Begin for a channel. If there is no reply yet, tells `waits` what to wait for, and
+// returns nothing.
 std::optional<engine::Reply> BeginRawCall(engine::RawCall& call, task_io::Waits& waits);
 
 }  // namespace swarm::executor_docker

@@ -284,7 +284,8 @@ Async<Status> EngineVolumes::Register(NodeVolume volume) {
   co_return co_await SendCreate(std::move(volume));
 }
 
-// Removes the containers of exited tasks first, because the engine keeps a volume that they mount.
+// Removes the volume. The containers of exited tasks are removed first, because the engine refuses
+// to remove a volume that a container mounts.
 Async<Status> EngineVolumes::SendRemove(std::string name) {
   const auto users = co_await AskUsers(name);
   if (!users.ok()) co_return users.status();

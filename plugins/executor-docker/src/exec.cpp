@@ -295,8 +295,8 @@ class AttachChannel final : public task_io::Channel {
       : container_(std::move(container)),
         client_(std::move(client)),
         connected_(std::move(connected)) {}
-  // Keeps the connection open until the kill is done, because closing it would end the command's
-  // input.
+  // Kills the container if its client leaves before the command has exited. The connection stays
+  // open until the kill is done, because closing it would end the command's input.
   ~AttachChannel() override {
     if (!client_->connected.exchange(false) || client_->outcome()) return;
     SendDetached(*container_.client, engine::Request::Post(container_.Path("/kill")),
@@ -325,7 +325,8 @@ class AttachChannel final : public task_io::Channel {
       output_ended_ = output.has_value();
     }
     const std::optional<Result<int>> outcome = client_->outcome();
-    // The output of a container that never starts may never end.
+    // Report a failure without waiting for the end of the output. If the container never starts,
+    // its output may never end.
     if (outcome && !outcome->ok()) return outcome->status();
     if (outcome && output_ended_) return End(**outcome);
     waits.For(output_ended_ ? kExitPollInterval : std::chrono::milliseconds(1000));

@@ -47,7 +47,8 @@ Async<StepResult> Core::EnsureNetworks(Handle& handle) {
   co_return StepResult::Ok();
 }
 
-// The engine's lookup by name also matches ID prefixes, so this compares the names itself.
+// Creates the network on the engine unless it exists, and replaces an outdated network of the same
+// name. The engine's lookup by name also matches ID prefixes, so this function compares the names.
 Async<StepResult> Core::EnsureNetwork(const TaskNetwork& network) {
   engine::Reply made;
   for (bool again = false;; again = true) {
@@ -118,8 +119,8 @@ Async<StepResult> Core::ConnectNetworks(Handle& handle, std::set<std::string> co
   co_return StepResult::Ok();
 }
 
-// Returns whether a task uses the network. Ignores tasks that are being removed, or tasks that are
-// removed together would each leave the network in place for the others.
+// Returns whether a task uses the network. Tasks that are being removed do not count. Otherwise
+// tasks that are removed together would each leave the network in place for the others.
 bool Core::NeedsNetwork(const std::string& cluster_id) const {
   for (const auto& [id, handle] : handles_) {
     if (handle->removal != Removal::kNone) continue;
@@ -162,7 +163,8 @@ Async<bool> Core::SweepNetworks() {
   co_return true;
 }
 
-// A failure is harmless: the next task on the network tries the removal again.
+// Removes the network if an executor has created it and no task needs it. Returns whether it was
+// removed. A failure is harmless: the next task on the network tries the removal again.
 Async<bool> Core::RemoveUnneeded(const NetworkRow& network) {
   if (network.cluster_id.empty() || NeedsNetwork(network.cluster_id)) co_return false;
   const engine::Reply removed = co_await DeleteNetwork(network.id);

@@ -177,7 +177,8 @@ void ExternalController::WatchHealth(bool healthy) {
   health_->Begin(healthy);
 }
 
-// Signals the task while AwaitEnd is in progress. SIGKILL is repeated, as the program may be down.
+// Signals the task while AwaitEnd is in progress, and sends SIGKILL after `patience`. SIGKILL is
+// repeated, because the executor's program may be down and miss it.
 void ExternalController::StopUnhealthy(int signal, Duration patience) {
   program_->Call<wire::Empty>("Signal", SignalFor(request_.id(), signal),
                               program_->options().timeout, [](const Result<wire::Empty>&) {});
@@ -270,7 +271,8 @@ void ExternalController::AwaitStop(int signal, SteadyTime deadline) {
       }));
 }
 
-// The task may still run after an error, so the agent has to try again.
+// Finishes the operation that stops the task. After any error but NotFound, the task may still run,
+// so the agent is told to retry.
 void ExternalController::EndStop(const Status& error) {
   if (error.code() == Code::kNotFound) tasks_->Forget(request_.id());
   UpdateContainerStatus();
@@ -282,7 +284,8 @@ void ExternalController::EndStop(const Status& error) {
 
 void ExternalController::OnRemove() {
   AfterStart([this] {
-    // If the agent gives up, the task is removed when the restarted program lists it.
+    // Mark the task as unwanted first. If the removal fails and the agent stops retrying,
+    // KnownTasks removes the task when the restarted program lists it.
     tasks_->Release(request_.id());
     call_ = program_->Call<wire::Empty>(
         "Remove", request_, program_->options().timeout,

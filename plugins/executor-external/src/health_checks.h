@@ -19,7 +19,7 @@ class HealthChecks : public std::enable_shared_from_this<HealthChecks> {
                const supervisor::PlanHealth& rules, Function<void(Status)> changed);
   ~HealthChecks();
 
-  // `healthy` says whether the task has already been healthy.
+  // Starts the checks. `healthy` says whether the task has already been healthy.
   void Begin(bool healthy);
 
  private:

@@ -226,7 +226,8 @@ void Program::OnExit(int status) {
   const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
   const bool overdue = now() - phase_began_ > kTimeToExit;
-  // A failed call may be the first sign of a crash. The exit status is then the better reason.
+  // A crash may first show as a failed call, which makes swarmd ask the program to exit. Unless the
+  // exit status fits that request, report the exit status as the reason.
   const bool exited_on_request = phase_ == Phase::kEnding && (signal == SIGTERM || status == 0 ||
                                                               code == 128 + SIGTERM || overdue);
   if (!exited_on_request) {

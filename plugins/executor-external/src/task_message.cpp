@@ -210,7 +210,7 @@ Status AddMachineNetwork(const pb::Task& task, const TaskNetworks* networks, Tas
 }
 
 Status RefuseRemainingFields(pb::TaskSpec rest) {
-  // Managers and the agent act on these.
+  // Accept these fields, because the managers and the agent implement them.
   rest.clear_restart();
   rest.clear_placement();
   rest.clear_networks();

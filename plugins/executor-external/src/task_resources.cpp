@@ -38,7 +38,8 @@ base::Fd OpenFolderIn(const std::string& root, const std::string& path) {
       static_cast<int>(syscall(SYS_openat2, top.get(), path.c_str(), &how, sizeof how)));
 }
 
-// cp keeps owners, modes, hard links and extended attributes, also those of the folder itself.
+// Copies with `cp -a`, which keeps owners, modes, hard links and extended attributes, also those of
+// the folder itself.
 Status CopyFolder(const base::Fd& from, const std::string& to) {
   const base::Fd errors = base::MemoryFile();
   const pid_t child =
@@ -75,7 +76,8 @@ void TaskResources::Stop() {
   pump_.Stop();
 }
 
-// Tasks may leave setuid programs in these folders, so only the program's user can reach them.
+// Creates the task's folder. Other users get no access to it, because a task may leave setuid
+// programs there.
 Status TaskResources::CreateFolder(const std::string& id) {
   (void)files_.CreateDirectory(kRuntimeFolder, 0755);
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(paths_.state + "/tasks", 0700));

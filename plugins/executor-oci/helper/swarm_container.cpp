@@ -123,7 +123,8 @@ class ContainerWorkload final : public supervisor::Workload {
     return why.empty() ? why : kStartFailed + why;
   }
 
-  // The runtime gives the command the container's namespaces, cgroups and seccomp filter.
+  // Starts a command with the runtime's `exec`, which puts the command into the container's
+  // namespaces and cgroups, and applies the container's seccomp filter.
   std::string StartCommand(const supervisor::AccessRequest& command, const Request& request,
                            Created* created) override {
     ImageUser user = user_;

@@ -37,7 +37,8 @@ std::optional<unsigned> ParseId(const std::string& text) {
   return id;
 }
 
-// A numeric name is never looked up, so that an image cannot make "1000" the name of root.
+// Returns the group's ID. A numeric name is taken as the ID and never looked up, so that an image
+// cannot make "1000" the name of the root group.
 std::optional<unsigned> FindImageGroup(const std::string& name) {
   std::optional<unsigned> out = ParseId(name);
   ForEachEntry(OpenInImage("/etc/group"), &fgetgrent, [&](const group& entry) {

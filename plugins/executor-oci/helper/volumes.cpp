@@ -64,7 +64,8 @@ std::string AddressOf(const std::string& host) {
   return text;
 }
 
-// Errors leave the options out, because they may hold a password.
+// Mounts the volume's device at `path`. An error message omits the mount options, because they may
+// hold a password.
 std::string MountDevice(const PlanMount& volume, const std::string& path) {
   unsigned long flags = 0;
   std::string data;
@@ -96,7 +97,8 @@ std::string MountDevice(const PlanMount& volume, const std::string& path) {
   return {};
 }
 
-// cp keeps owners, modes, hard links and extended attributes, also those of the folder itself.
+// Copies with cp, which keeps owners, modes, hard links and extended attributes, also those of the
+// folder itself.
 std::string CopyTree(const base::Fd& from, const std::string& to) {
   const base::Fd target = CloneTree(to, false);
   // Another container may be using the volume, and must not redirect the copy with a symlink.
@@ -208,8 +210,9 @@ std::string RenewFromImage(const PlanMount& volume, const std::string& image) {
   return {};
 }
 
-// The supervisor of each container that uses the volume holds a read lock. A supervisor may renew
-// the files only if it first gets the write lock, which proves that it is the only user.
+// Fills a slot's volume from the image. The supervisor of each container that uses the volume holds
+// a read lock on the ".users" file. A supervisor may replace the files (RenewFromImage) only if it
+// first gets the write lock, which proves that it is the only user.
 std::string FillSlotVolume(const PlanMount& volume, const std::string& image) {
   const std::string name = FileBeside(volume, ".users");
   base::Fd users(open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
@@ -256,8 +259,9 @@ std::string MountFromHolder(pid_t holder, const std::string& path) {
   return supervisor::Attach(place);
 }
 
-// The containers of a node share a tmpfs volume, which is freed with the last of them. Each of
-// their supervisors holds a read lock, through which a new supervisor finds a holder's PID.
+// Mounts a tmpfs volume. The containers of a node share the volume, which is freed with the last of
+// them. Each of their supervisors holds a read lock on the ".holders" file. A new supervisor
+// queries that lock to find the PID of a supervisor that has the mount.
 std::string MountSharedTmpfs(const PlanMount& volume, const std::string& path) {
   // The task may mount the same volume twice.
   if (::access(path.c_str(), F_OK) == 0) return {};

@@ -36,7 +36,8 @@ void AddField(std::string_view name, std::string_view value, std::string* out) {
   out->append(value).push_back('\n');
 }
 
-// "Jan  2 15:04:05" has no time zone, so syslog servers take it for local time.
+// Converts a UTC time to local time in the form "Jan  2 15:04:05". That form has no time zone, so
+// syslog servers take it for local time.
 std::string LocalStamp(std::string_view time) {
   tm parts{};
   strptime(std::string(time).c_str(), "%Y-%m-%dT%T", &parts);
@@ -103,7 +104,7 @@ std::string SyslogMessage(const OutputRecord& record) {
     head += LocalStamp(record.time) + " " + (format.empty() ? "" : host + " ");
     head += tag + "[" + process + "]: ";
   }
-  // Some servers end a message at these bytes too.
+  // Replace NUL and carriage return, because some servers take them for the end of a message.
   std::string text(record.text);
   std::ranges::replace_if(text, [](char c) { return c == '\0' || c == '\r'; }, ' ');
   const std::size_t room = tcp ? kLongestTcpMessage - head.size() - 1 : text.size();

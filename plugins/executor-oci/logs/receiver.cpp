@@ -56,8 +56,8 @@ std::string Receiver::Send(std::string_view message, const std::function<void(in
   return error == 0 ? "" : Close(std::strerror(error));
 }
 
-// Also drains what the peer has sent. Unread data would make the kernel drop our last messages when
-// this process exits.
+// Returns whether the server has closed the connection. Also reads and discards data from the
+// server, because unread data would make the kernel drop our last messages when this process exits.
 bool Receiver::PeerHasClosed() {
   if (!stream_ || !Await(socket_, POLLIN, 0)) return false;
   char ignored[1024];

@@ -15,7 +15,8 @@ namespace {
 // check. With it, a running container can be adopted even if its image is gone.
 constexpr const char* kImageDefaults = "image";
 
-// A task that its node restarts gets the same image again, by digest, so no tag has to be resolved.
+// Returns `image`, with the earlier digest if the task was started on this node before. A restarted
+// task thus gets the same image again, and no tag has to be resolved.
 std::string ImageToAcquire(const std::string& image, FileSystem& files,
                            const supervisor::TaskFolder& folder) {
   pb::ContainerSpec before;

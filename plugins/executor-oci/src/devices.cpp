@@ -17,7 +17,8 @@ bool IsPerContainer(const std::string& path) {
   return false;
 }
 
-// Returns whether there is a device at or below the path. Links in folders are not followed.
+// Adds the devices at or below the path to `out`, and returns whether there are any. Links in
+// folders are not followed.
 bool AddDevices(const privileges::Device& asked, bool follow, std::vector<DeviceNode>* out) {
   struct stat info{};
   if ((follow ? stat : lstat)(asked.on_host.c_str(), &info) != 0) return false;

@@ -96,7 +96,8 @@ void CheckPrograms(const Settings& settings, Report& report) {
   want_gnu(base::BundledProgram("rm"), "temporary copies of volumes stay on the disk", "coreutils");
 }
 
-// With no-new-privileges, crun stacks the container's AppArmor profile on top of its own profile.
+// Warns if Ubuntu's AppArmor profile for crun is loaded. With no-new-privileges, crun stacks the
+// container's profile on top of that profile, which may then deny sockets to the container.
 void CheckRuntimesProfile(const std::string& runtime, Report& report) {
   const bool ubuntu = ::access("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", F_OK) == 0;
   if (!ubuntu || runtime != "/usr/bin/crun") return;

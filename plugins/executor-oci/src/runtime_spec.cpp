@@ -42,7 +42,8 @@ std::vector<RuntimeMount> KernelMounts(bool privileged) {
           {"/sys/fs/cgroup", "cgroup", "cgroup", {"nosuid", "noexec", "nodev", access}}};
 }
 
-// crun gives a bind mount only the flags that it is passed, so repeat the flags of the source.
+// Adds ro, nosuid, nodev and noexec if the mount asks for them or its source has them. A bind mount
+// does not inherit these flags, because crun sets only the flags that it is passed.
 void AddRestrictions(const PlanMount& mount, Words* options) {
   struct statvfs source{};
   const std::string& path = mount.device.empty() ? mount.source : mount.device;

@@ -48,7 +48,8 @@ bool AddRule(scmp_filter_ctx context, const json& rule, std::uint32_t default_ac
   for (const json& condition : rule.value("args", json::array())) {
     const auto op = operators.find(condition.at("op"));
     const auto index = condition.at("index").get<unsigned>();
-    // Give up on two conditions for one argument: runtimes combine them with OR, unlike this code.
+    // Give up if two conditions test the same argument. Runtimes combine such conditions with OR,
+    // and this code does not.
     if (op == operators.end() || !arguments.insert(index).second) return false;
     conditions.push_back(
         {index, op->second, condition.at("value"), condition.value("valueTwo", scmp_datum_t{0})});

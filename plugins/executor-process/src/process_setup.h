@@ -7,8 +7,8 @@ namespace swarm::executor_process {
 
 using namespace supervisor;
 
-// Fails with InvalidArgument or Unimplemented if no plain process can do what the task asks for,
-// and with FailedPrecondition if only this node cannot.
+// Fails with InvalidArgument or Unimplemented if the task asks for something that no plain process
+// can do. Fails with FailedPrecondition if the obstacle is specific to this node.
 Result<TaskSetup> SetUp(const pb::Task& task, const NodeRules& rules);
 
 }  // namespace swarm::executor_process

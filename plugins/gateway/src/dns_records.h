@@ -7,7 +7,7 @@
 namespace swarm::gateway {
 
 Status CheckDnsSettings(const api::EnableAuthorityRequest& request);
-// `action` is "create" or "delete".
+// Creates or deletes the TXT record _acme-challenge.DOMAIN. `action` is "create" or "delete".
 Status ChangeChallengeRecord(const AcmeSession& session, const std::string& action,
                              const std::string& domain, const std::string& value);
 

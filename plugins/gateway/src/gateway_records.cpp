@@ -39,7 +39,8 @@ std::string NoProxyText(const api::GatewaySettings& settings) {
 
 namespace {
 
-// A grant sees only the problems of its own stacks, so each stack with a domain gets the outage.
+// Reports the gateway's outage once more for each stack that has a domain, because a grant sees
+// only the problems of its own stacks.
 void AddUnservedStacks(const View& view, const Problem& cause, std::vector<Problem>* out) {
   std::set<std::string> stacks;
   const auto services = view.Find<pb::Service>(By::All());
@@ -80,7 +81,7 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
           .summary = "serves no domain",
           .detail = NoProxyText(stored.settings()),
           .recovery = "serves its domains again",
-          // A user may set the constraints first, and label a node right afterwards.
+          // Wait, because a user may set the constraints first and label a node right afterwards.
           .notify_after = std::chrono::seconds(15),
           .urgent = true,
           .severity = Severity::kOutage,
@@ -97,7 +98,8 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
                     .detail = "see `swarmctl gateway logs " + failing.host() + " --failed`",
                     .recovery = "no longer answers with errors",
                     .stack = failing.stack(),
-                    // Only degraded, so that a failing service, the likely cause, is listed first.
+                    // Less severe than an outage, so that a failing service, the likely cause, is
+                    // listed first.
                     .severity = Severity::kDegraded,
                     .since = WallTime(std::chrono::milliseconds(failing.since())),
                     .command = "swarmctl gateway logs '" + failing.host() + "' --failed"});

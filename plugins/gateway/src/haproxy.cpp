@@ -143,7 +143,8 @@ Status Haproxy::Start(const WantedSites& wanted) {
     if (status.ok()) status = Spawn(listeners, files, ids, wanted, earlier);
     if (status.ok()) break;
   }
-  // Limit the replaced processes, because a WebSocket can keep each of them alive for a day.
+  // Limit the number of replaced processes, because a WebSocket can keep each of them alive for a
+  // day.
   if (children_.size() > kMostProcesses) kill(children_.front(), SIGKILL);
   return status;
 }

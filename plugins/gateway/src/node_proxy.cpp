@@ -21,7 +21,7 @@ constexpr int kMostUnloaded = 500;
 // The size of the larger ring buffer for request logs in haproxy_config.cpp.
 constexpr std::size_t kMostLogBytes = 2'000'000;
 
-// HAProxy's counters have 32 bits.
+// Returns how much a counter has grown. HAProxy's counters have 32 bits, and may wrap around.
 std::uint64_t Increase(std::uint64_t before, std::uint64_t now) {
   return static_cast<std::uint32_t>(now - before);
 }

@@ -11,7 +11,8 @@
 namespace swarm::gateway {
 namespace {
 
-// Ignores jobs, because a rollback leaves them alone.
+// Returns whether a service of the stack uses the secret. Jobs do not count, because a rollback
+// does not change them.
 bool IsMounted(const Reader& store, const std::string& secret_id, const std::string& stack) {
   const auto users = store.Find<pb::Service>(By::ReferencedSecret(secret_id));
   return users.ok() && std::ranges::any_of(*users, [&stack](const ServicePtr& service) {

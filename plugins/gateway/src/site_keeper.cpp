@@ -58,7 +58,8 @@ SiteKeeper::SiteKeeper(ComponentContext& context, Router& router, std::unique_pt
 void SiteKeeper::Begin(const ViewPtr& view) {
   state_ = kStateRecord.Get(*view, "").value_or(api::StoredGatewayState());
   unsaved_alerts_ = kAlertsRecord.Has(*view, "");
-  // A change of leader does not end an outage.
+  // If the previous leader has recorded that no node runs a proxy (an empty host), do not wait for
+  // proxies to reconnect. The outage continues across the change of leader.
   const auto alerts = kAlertsRecord.Get(*view, "").value_or(api::CertificateAlerts());
   if (alerts.failing_size() > 0 && alerts.failing(0).host().empty()) without_proxies_since_ = 0;
   for (auto& [name, id, stored] : kHostRecords.List(*view)) {
@@ -267,14 +268,16 @@ const OwnCertificate* SiteKeeper::ChooseOwn(const std::string& name, const std::
   };
   std::vector<const OwnCertificate*> candidates;
   for (const OwnCertificate* own : all) {
-    // A version may supersede other versions as soon as it becomes valid.
+    // Schedule a review for when this certificate becomes valid, because it may then supersede
+    // other versions of its secret.
     reached(own->bundle.begins_at);
     if (!IsSuperseded(*own, all, now)) candidates.push_back(own);
   }
   const auto chosen = std::ranges::find_if(candidates, [&reached](const OwnCertificate* own) {
     return reached(own->bundle.begins_at) && !reached(own->bundle.ends_at);
   });
-  // The alert outlasts the expiry, until another secret or an order replaces the certificate.
+  // Raise an alert shortly before the certificate expires. The alert stays after the expiry, until
+  // another secret or an order replaces the certificate.
   Host& host = hosts_.at(name);
   const OwnCertificate& latest = *candidates.front();
   const Millis end = latest.bundle.ends_at;
@@ -398,7 +401,8 @@ void SiteKeeper::SendOrder(const std::string& name) {
   context_.logger().Info("ordering a certificate", {{"domain", name}});
   Order& order = orders_.at(name);
   order.key = key->Pkcs8Pem();
-  // The outcome of a cancelled order may still arrive. The key distinguishes it from a later order.
+  // The outcome of a cancelled order may still arrive. Compare the orders' private keys, so that it
+  // is not taken for the outcome of a later order.
   auto done = [this, name, pem = order.key](OrderOutcome outcome) {
     const auto found = orders_.find(name);
     if (found != orders_.end() && found->second.key == pem) Finish(name, std::move(outcome));

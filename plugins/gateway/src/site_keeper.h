@@ -81,10 +81,10 @@ class SiteKeeper final : public ComponentLogic {
 
   // Updates `failing_hosts_`. Returns the time at which to call this function again.
   Millis FindFailingHosts(Millis now);
-  // Returns the time at which to call this function again.
+  // Begins the certificate orders that are due. Returns when to call this function again.
   Millis BeginOrders(Millis now);
   bool ProxiesReady(Millis now);
-  // Returns the time at which to call this function again.
+  // Begins the probes of hosts that are due. Returns when to call this function again.
   Millis BeginProbes(Millis now);
   void SendOrder(const std::string& name);
   void Finish(const std::string& name, OrderOutcome outcome);

@@ -9,7 +9,8 @@
 namespace swarm::gateway {
 namespace {
 
-// A command must fit into the buffer of HAProxy, which had 16 KiB in release 0.3.0.
+// A command must fit into HAProxy's buffer. A proxy that swarmd 0.3.0 started has a buffer of 16
+// KiB.
 constexpr std::size_t kLongestPem = 15'000;
 
 bool IsWellFormedRoute(const api::Site::Route& route) {

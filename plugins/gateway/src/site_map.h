@@ -8,13 +8,14 @@
 //   :trusted                      the names of the trusted services, with commas, in base64
 //   :passes/HOST/                 1, if the host's ACME challenges are passed to the application
 //   :spelling/HOST/path/          _PATH if the route with this lower-case path is protected, or
-//   else
-//                                 "open". Used to refuse other spellings, such as //admin
+//                                 else "open". Used to refuse other spellings, such as //admin
 //   :SERVICE/login/DIGEST         1, if DIGEST is the SHA-256 of an accepted login and the
-//   service's ID :SERVICE/allow/8/C000         the length and the beginning of an address in
-//   hexadecimal digits :SERVICE/header/NAME/         its value in base64, or "-" :SERVICE/tasks/
-//   the number of tasks, for sticky sessions :SERVICE/pick/N/              the end of task N's
-//   address, such as 0.7 :SERVICE/task/0.7/            0.7, if a task's address ends like that
+//                                 service's ID
+//   :SERVICE/allow/8/C000         1, if addresses of 8 hex digits that begin with C000 are allowed
+//   :SERVICE/header/NAME/         the header's value in base64, or "-" if the value is empty
+//   :SERVICE/tasks/               the number of tasks, for sticky sessions
+//   :SERVICE/pick/N/              the end of task N's address, such as 0.7
+//   :SERVICE/task/0.7/            0.7, if a task's address ends like that
 //
 // Threading: [any]; pure functions.
 #pragma once

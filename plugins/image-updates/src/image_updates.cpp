@@ -278,7 +278,8 @@ void ImageUpdates::WriteTriedLabel(const std::string& service_id, const Image& i
       });
 }
 
-// A failed write is retried after the registry's next answer.
+// Records the outcome of a write, and logs a new error. A failed write is retried after the
+// registry's next answer.
 void ImageUpdates::OnWritten(const std::string& service_id, const Status& status) {
   if (status.ok() || !followed_.contains(service_id)) {
     rollout_errors_.erase(service_id);

@@ -15,7 +15,7 @@ Result<Options> OptionsFrom(const Settings& settings) {
   }
   for (const auto& [host, text] : settings.GetStringMap("mirrors")) {
     for (const std::string& mirror : base::SplitNonEmpty(text, ", ")) {
-      // A host has the same form here as in an image's name.
+      // Validate the mirror's host by parsing it as part of an image's name.
       if (!registry::ParseReference(mirror + "/image").ok()) {
         return Status(Code::kInvalidArgument, "mirrors: " + host + ": \"" + std::string(mirror) +
                                                   "\" is not of the form host or host:port");

@@ -554,7 +554,8 @@ class CacheService final : public ComponentLogic {
     context_.Update(std::move(withdraw), [this, removal = std::move(removal),
                                           reply = std::move(reply)](const Status& status) mutable {
       if (!status.ok()) return reply(status);
-      // Managers release their leases before they get the order to remove.
+      // Reloading sends Keep orders, so managers release their leases on the images before they get
+      // the order to remove them.
       ReloadCatalog();
       const auto outcome =
           std::make_shared<Outcome>(Outcome{std::move(reply), removal.orders.size() + 1});

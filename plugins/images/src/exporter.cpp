@@ -20,7 +20,8 @@ void Exporter::Find(images::ImageRequest request,
                      (own.ok() && std::pair(own->loaded, own->named_at) >
                                       std::pair(shared->loaded(), ToWallTime(shared->named_at())));
                  if (use_own) return done(images::KnownImage{own->id, own->loaded});
-                 // The leader's ID may be that of another platform.
+                 // Prefer this node's ID for the same digest, because the ID from the leader may
+                 // belong to another platform's image.
                  const bool same = own.ok() && own->digest == shared->digest();
                  done(images::KnownImage{same ? own->id : shared->id(), shared->loaded()});
                });

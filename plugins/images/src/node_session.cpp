@@ -113,7 +113,8 @@ Function<void(Result<NodeSession::Reply>)> NodeSession::Replier(std::uint64_t or
 }
 
 Result<NodeSession::Reply> NodeSession::ReadChunk(const api::ImageOrder::Read& read) const {
-  // The leader has checked access to the image but does not know its blobs, so check the blob here.
+  // Check that the blob belongs to the image. The leader has checked access to the image, but does
+  // not know the image's blobs.
   SWARM_ASSIGN_OR_RETURN(const auto blobs, store_.BlobsOf("image@" + read.image()));
   if (!std::ranges::contains(blobs, read.digest())) {
     return Status(Code::kNotFound, "blob " + read.digest() + " is not part of " + read.image());

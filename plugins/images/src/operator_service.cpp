@@ -14,8 +14,8 @@ namespace {
 
 constexpr Duration kOperatorTimeout = std::chrono::seconds(40);
 
-// Naming an image needs a cluster, because a cluster that the node joins later would not learn the
-// name.
+// Returns the error for naming an image on a node outside a cluster. That is refused, because a
+// cluster that the node joins later would not learn the name.
 Status InNoCluster() {
   return {Code::kFailedPrecondition,
           "this node is in no cluster at the moment: run `swarmctl init`, "

@@ -134,7 +134,8 @@ api::ImagePin PinOfStack(const Reader& reader, const pb::Service& service) {
   if (pins.empty()) pins.emplace_back().set_digest(DigestBeforeCreation(reader, service, newest));
   if (std::ranges::count(pins, pins[0].digest(), &api::ImagePin::digest) == std::ssize(pins))
     return pins[0];
-  // Take the newest image, because that is the image that needs a migration.
+  // The stack's services run different digests. Take the newest image, because a job that migrates
+  // data must run that image.
   rollout::Releases releases;
   for (auto& record : services::kReleases.List(reader, services::ReleaseKeyPrefix(stack)))
     releases.Add(std::move(record.value));
@@ -252,8 +253,8 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   api::ImagePin current = PinScopeOf(service);
   if (!stored.pins().empty() && SameScope(stored.pins(0), current)) return stored;
 
-  // Until the first pin is stored, every replica's request gets here, so do not read all tasks in
-  // that case.
+  // ScopesInUse reads all tasks of the service, so skip it while no pin is stored. During that
+  // time, the request of every replica runs this code.
   std::vector<api::ImagePin> needed;
   if (!stored.pins().empty()) needed = ScopesInUse(reader, service);
   const auto is_needed = [&needed](const api::ImagePin& pin) {

@@ -23,7 +23,8 @@ api::Image ToImage(const images::ImageInfo& info) {
   if (!google::protobuf::util::TimeUtil::FromString(info.created, out.mutable_created_at())) {
     out.clear_created_at();
   }
-  // Reproducible builds write the year 1 or 1970, which say nothing and overflow a WallTime.
+  // Drop an implausible creation time. Reproducible builds write the year 1 or 1970, which means
+  // nothing, and an extreme year would overflow a WallTime.
   constexpr std::int64_t kYear2200 = 7'258'118'400;
   const std::int64_t created = out.created_at().seconds();
   if (created <= 0 || created > kYear2200) out.clear_created_at();

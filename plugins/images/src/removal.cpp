@@ -62,7 +62,8 @@ void OrderRemoval(const std::string& node, const api::Image& image, Removal* rem
                                                                           : image.name());
 }
 
-// Names are matched before IDs, because a name can look like an ID prefix.
+// Returns the images that `text` selects by name, ID prefix or digest. Names are matched before
+// IDs, because a name can look like an ID prefix.
 Result<std::vector<api::Image>> Match(const std::vector<api::Image>& all, const std::string& text) {
   std::vector<api::Image> out;
   if (const auto name = images::FullName(text); name.ok()) {

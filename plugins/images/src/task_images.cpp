@@ -26,8 +26,8 @@ struct TaskImages::Question {
 };
 
 struct TaskImages::Acquisition {
-  // No step may begin after the cancellation, or it would leave a lease behind, which keeps the
-  // image from being removed.
+  // Begins the next step, unless the request was cancelled. A step after the cancellation would
+  // leave a lease behind, which keeps the image from being removed.
   template <class Begin>
   void Continue(const Begin& begin) {
     const std::lock_guard lock(mutex);

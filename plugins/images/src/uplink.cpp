@@ -71,7 +71,8 @@ void Uplink::Attempt(std::uint64_t id) {
   ReadSingleMessage(id);
 }
 
-// The end of the stream is awaited too, because dropping it earlier would cancel the call.
+// Reads the only message of a stream. It then waits for the stream's end, because destroying the
+// stream earlier would cancel the call.
 void Uplink::ReadSingleMessage(std::uint64_t id) {
   using Message = Result<std::optional<Payload>>;
   pending_.at(id).stream->Read(context_.OnLoop([this, id](const Message& first) {

@@ -64,8 +64,8 @@ Status AddClaim(Transaction& tx, const Task& task, const pb::Service& service, C
   claim.set_per_node(IsPerNode(service) || IsConstrainedAway(tx, task, copy));
   claim.set_job(IsJob(service));
   claim.set_global(IsGlobal(service));
-  // The new slot takes over from the slots that no longer exist. If those slots came back, the node
-  // might have no room for them beside the new slot.
+  // In a per-node claim, the new slot replaces the slots that no longer exist. If those slots kept
+  // the claim and came back, the node might have no room for them beside the new slot.
   for (const std::uint64_t slot : claim.per_node() ? claim.slots() : Slots()) {
     if (!SlotExists(tx, service.id(), slot)) EraseSlot(slot, claim.mutable_slots());
   }
@@ -95,7 +95,8 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   for (const VolumeMount& mount : MountsOf(task, node.get())) {
     std::optional<Copy> copy = GetCopy(tx, mount.name, node->id());
     if (copy && mount.needs_content && (!mount.binds_to_node || IsFile(*copy))) {
-      // A path that `volume forget` gave up is protected again from its next use.
+      // If `swarmctl volume forget` has given up the path, make its record current again when a new
+      // task uses the path.
       if (!is_new || IsCurrent(*copy)) continue;
       AssumeNew(&*copy);
       SWARM_RETURN_IF_ERROR(PutCopy(tx, *copy));

@@ -122,7 +122,8 @@ bool KeepsData(const Reader& store);
 std::string HostnameOf(const pb::Node& node);
 // Returns the copy's node. For a removed node, returns a stub with only the ID and the hostname.
 NodePtr NodeOf(const Reader& store, const Copy& copy);
-// A node that has not reconnected to a new leader yet does not count as DOWN.
+// Returns the node's state. A node that has not reconnected to a new leader yet does not count as
+// DOWN.
 Copy::NodeState StateOfNode(const Reader& store, const std::string& node_id);
 // Returns a text such as "is down".
 std::string StateText(Copy::NodeState state);

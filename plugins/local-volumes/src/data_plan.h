@@ -11,7 +11,8 @@ namespace swarm::local_volumes {
 
 // Returns the request's services. Those that update a stored service get its ID.
 std::vector<ServicePtr> PlannedServices(const Reader& store, const api::DataPlanRequest& request);
-// `ties` must hold the leader's findings about the folders and volumes of these services (ties.h).
+// Makes the plan for the request. `ties` must hold the leader's findings about the folders and
+// volumes of the request's services (ties.h).
 api::DataPlan MakeDataPlan(const Reader& store, const Ties& ties,
                            const api::DataPlanRequest& request);
 

@@ -42,7 +42,9 @@ std::string DescribeWithExpiry(const Copy& copy, bool service_ends);
 std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service);
 // Warns if the order start-first causes two writers, or has no effect. Otherwise returns "".
 std::string StartFirstWarning(const Reader& store, const ServicePtr& service);
-// `image_volumes` lists known VOLUMEs of the image, in addition to those that the service has had.
+// Warns if the service mounts data next to an image's VOLUME instead of at it, so that the VOLUME's
+// files go to an anonymous volume. `image_volumes` lists known VOLUMEs of the image, in addition to
+// those that the service has had.
 std::vector<std::string> ImageVolumeWarnings(const Reader& store, const ServicePtr& service,
                                              std::set<std::string> image_volumes);
 

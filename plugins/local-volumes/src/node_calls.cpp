@@ -12,7 +12,8 @@ constexpr Duration kNodeTimeout = std::chrono::minutes(1);
 // This is short, because tasks wait for the answer.
 constexpr Duration kProbeTimeout = std::chrono::seconds(3);
 
-// A node's report is stored, so limit its size.
+// Appends the response's volumes to `listing`. Their size and number are limited, because they are
+// written to the store.
 Status AddVolumes(const api::NodeVolumeResponse& response, Listing* listing) {
   for (NodeVolume volume : response.volumes()) {
     if (volume.ByteSizeLong() > kMaxVolumeBytes) volume.clear_labels();

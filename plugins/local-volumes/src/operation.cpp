@@ -206,7 +206,8 @@ void Operation::Next(const Status& status) {
     for (const std::string& node : exchanged_) Add([this, node] { Exchange(node, true); });
     for (const Copy& copy : unfinished_) Add([this, &copy] { Delete(copy, true); });
   }
-  // Continue through the loop, because the caller may be a callback of the transfer or the timer.
+  // Post the next step to the loop. It destroys the transfer and the timer, and the caller may be
+  // one of their callbacks.
   context_.loop().Post(InStep([this] {
     transfer_.reset();
     timer_.reset();
@@ -471,7 +472,8 @@ void Operation::End() {
                   }));
 }
 
-// The leader does not know the nodes' free space, so it learns from a target's refusal.
+// The leader does not know the nodes' free space. It learns that a target node is full only when
+// that node refuses the data.
 bool Operation::PrepareRetryOnOtherNode() {
   if (!plan_.has_free_choice || !std::exchange(target_is_full_, false)) return false;
   Report(VolumeTransfer::COPYING, outcome_.message() + "; trying another node");

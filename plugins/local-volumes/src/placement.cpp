@@ -176,7 +176,8 @@ class NodeChoice {
     for (const NodePtr& node : AvailableNodes(store_, task_)) {
       if (node->id() == folder.node_id()) continue;
       const auto probe = probes.find(node->id());
-      // A Docker Engine gives no probes, but a share is usually mounted on all nodes.
+      // A Docker Engine sends no probes. Assume that it has the folder if the folder is on a
+      // network share, because a share is usually mounted on all nodes.
       const bool fits = probe == probes.end()
                             ? !can_take && IsSharedWithoutDatabase(folder) && !ServesVolumes(*node)
                             : probe->second.state() == FolderProbe::FOLDER &&
@@ -238,7 +239,8 @@ class NodeChoice {
                         });
     const bool required = keeps_data_ && !spread;
     if (!required) {
-      // One slot goes to each copy that exists. The others are spread as usual.
+      // Prefer an available copy that no other slot uses. Slots that find no such copy are spread
+      // over the nodes as usual.
       std::erase_if(copies, [this](const Copy& copy) {
         return !IsAvailable(copy) ||
                (!IsClaimedBy(copy, task_) && CountOtherSlots(store_, task_, copy) > 0);

@@ -58,7 +58,7 @@ Result<Copy> ChooseCopy(const Reader& store, const std::string& name, const std:
                                      " not found\nhint: `swarmctl volume ls` lists the volumes");
 }
 
-// Returns "" if the node can be asked.
+// Returns why the copy's node cannot be asked about its volumes, or "" if it can.
 std::string WhyUnreachable(const Reader& store, const Copy& copy) {
   const Copy::NodeState state = StateOfNode(store, copy.node_id());
   if (state >= Copy::DOWN) return "node " + copy.hostname() + " " + StateText(state);
@@ -77,7 +77,7 @@ Status Cannot(const std::string& verb, const Copy& copy, const std::string& why)
   return why.empty() ? Status::Ok() : Refused("cannot " + verb + " " + Describe(copy) + ": " + why);
 }
 
-// Returns "" if there are no tasks.
+// Returns a text that says which tasks use the copy, or "" if `tasks` is empty.
 std::string InUseText(const Copy& copy, const std::vector<TaskPtr>& tasks) {
   if (tasks.empty()) return "";
   const std::string more =
@@ -321,7 +321,8 @@ Result<Plan> BeginCreate(Transaction& tx, const api::CreateLocalVolumeRequest& r
   SWARM_ASSIGN_OR_RETURN(const Copy target, TargetLike(tx, model, *node, services));
   SWARM_RETURN_IF_ERROR(CheckAbsent(tx, target, "choose another name"));
   SWARM_ASSIGN_OR_RETURN(Plan plan, Lock(tx, {.targets = {target}}, "created"));
-  // The options may contain a password, so they are stored only in the form that the node reports.
+  // Add the options only after Lock has stored the record, because they may contain a password. The
+  // store gets them only in the form that the node reports.
   *plan.targets.front().mutable_volume()->mutable_options() = request.options();
   return plan;
 }
@@ -365,7 +366,8 @@ Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& r
   SWARM_ASSIGN_OR_RETURN(const Copy copy, ChooseCopy(tx, request.name(), request.node_id(), true));
   SWARM_RETURN_IF_ERROR(Cannot("export", copy, WhyUnreadable(tx, copy)));
   const std::string in_use = InUseText(copy, UsersOf(tx, copy));
-  // Tasks that start during the export of an unused volume would spoil it, so they wait too.
+  // Lock an unused volume too, because a task that started during the export could spoil the
+  // archive.
   if (request.stop() || in_use.empty()) {
     SWARM_RETURN_IF_ERROR(StopUsers(tx, copy, now));
     return Lock(tx, {.sources = {copy}}, "exported");

@@ -40,8 +40,8 @@ Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& r
                          WallTime now);
 Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                          WallTime now);
-// Does not stop the volume's tasks yet. If the request names no target, the nodes in `full` are not
-// chosen.
+// Checks a move, chooses the target node and locks the copies. It does not stop the volume's tasks
+// yet. If the request names no target, the nodes in `full` are not chosen.
 Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request,
                        const std::set<std::string>& full = {});
 // The plan has no target if the request only makes a retained copy current again.

@@ -145,8 +145,8 @@ class Project {
                 &nodes);
     KeepIfAny([this](const pb::Node& node) { return WhyUnfit(node).empty(); }, &nodes);
     KeepNodesWithTasks(store_, services_, "", &nodes);
-    // The stack's own tasks are not counted, so that the result is still the node that the data
-    // plan named before they existed.
+    // Choose the node with the fewest tasks. The stack's own tasks are not counted, so that the
+    // result is still the node that the data plan named before those tasks existed.
     NodePtr best;
     std::size_t least = std::numeric_limits<std::size_t>::max();
     for (const NodePtr& node : nodes) {

@@ -139,7 +139,8 @@ Presence PresenceOf(const Reader& store, const Copy& copy, const VolumesByName& 
   return is_renewed ? Presence::kPresent : Presence::kAbsent;
 }
 
-// A node lists every path that it is asked for, so only some paths get a record.
+// Returns whether a listed volume or path gets a record in the store. A node lists every path that
+// it is asked for, including missing paths and paths that hold no task's data.
 bool IsWorthARecord(const Reader& store, const pb::Node& node, const NodeVolume& volume,
                     const NodeUsers& users) {
   if (volume.kind() == NodeVolume::FOLDER && volume.probe().state() == FolderProbe::MISSING)
@@ -157,8 +158,8 @@ bool IsWorthARecord(const Reader& store, const pb::Node& node, const NodeVolume&
          (users.folders().contains(volume.name()) || FormerCopy(store, copy));
 }
 
-// Returns whether a task that came after `before` may have created the volume after the node's
-// answer.
+// Returns whether a task that uses the copy was assigned since the view `before`. Such a task may
+// have created the volume after the node sent its list.
 bool HasNewUser(const Reader& before, const Reader& now, const Copy& copy) {
   return std::ranges::any_of(TasksOf(now, By::Node(copy.node_id())), [&](const TaskPtr& task) {
     const TaskPtr earlier = before.GetTask(task->id);
@@ -181,9 +182,9 @@ std::optional<TransactionFn> WriteForAbsent(const ViewPtr& before, const Copy& c
     next.set_state(Copy::MISSING);
     SWARM_RETURN_IF_ERROR(PutCopy(tx, next));
     if (!KeepsData(tx)) return Status::Ok();
-    // A running task keeps its files if their folder is renamed, so it is not stopped. But a node
-    // that does not report what it finds at a path (no probe) may have started the task on an empty
-    // volume.
+    // Stop the tasks that are not running yet. A running task keeps its files even if their folder
+    // was renamed. Stop it too only if the node does not report what it finds at a path (no probe),
+    // because such a node may have started the task on an empty volume.
     return StopUsers(tx, next, now, next.volume().has_probe() ? pb::STARTING : pb::RUNNING);
   };
 }

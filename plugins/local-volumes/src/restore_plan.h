@@ -5,8 +5,8 @@
 
 namespace swarm::local_volumes {
 
-// Does not stop the volumes' tasks yet. The plan has no sources, and its targets are in the order
-// of the request.
+// Checks a restore, chooses the target nodes and locks the copies. It does not stop the volumes'
+// tasks yet. The plan has no sources, and its targets are in the order of the request.
 Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                           WallTime now);
 Status SetPartlyRestored(Transaction& tx, const Copies& copies, bool partly);

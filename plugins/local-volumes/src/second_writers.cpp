@@ -90,8 +90,8 @@ bool MayShareNode(const Reader& store, const pb::Service& a, const pb::Service& 
   });
 }
 
-// Clients put the stack's label on a volume that the Compose file declares, but not on an external
-// volume.
+// Returns whether the service's Compose file declares the volume. Clients put the stack's label on
+// a declared volume, but not on an external volume.
 bool Declares(const ServicePtr& service, const std::string& volume) {
   return std::ranges::any_of(ContainerOf(service).mounts(), [&volume](const pb::Mount& mount) {
     return mount.source() == volume &&
@@ -134,7 +134,8 @@ bool TakesPlaceOfOther(const Reader& store, const Overlap& overlap, Intent inten
   return is_twin || (is_renamed && is_own);
 }
 
-// Returns false for a service that the same deployment has created a moment ago.
+// Returns whether any task of the service was assigned to a node. If none was, the service was
+// probably created a moment ago by the same deployment.
 bool HasHadNode(const Reader& store, const pb::Service& service) {
   return std::ranges::any_of(TasksOf(store, By::Service(service.id())), [](const TaskPtr& task) {
     return task->status.state >= pb::ASSIGNED;
@@ -201,8 +202,9 @@ bool MayBeCreating(const Reader& store, const Ties& ties, const Task& task,
   return is_young && !has_run;
 }
 
-// Returns whether `next` takes over the slot of `old`. The tasks' ages do not tell that if the old
-// version keeps crashing, because each restart is younger than `next`, even before it starts.
+// Returns whether `next` takes over the slot of `old`. The tasks' ages are not enough to decide. If
+// the old version keeps crashing, each of its restarts is a newer task than `next`, which has not
+// started yet.
 bool Replaces(const Reader& store, const Task& next, const Task& old) {
   const TaskPtr predecessor = slots::PredecessorOf(next, store);
   if (predecessor && predecessor->id == old.id && old.created_at <= next.created_at) return true;
@@ -323,7 +325,8 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
 std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const ServicePtr& service) {
   if (!KeepsData(store)) return "";
   auto written = CommonDataOf(*service);
-  // A service that already has the data waits on its node instead, so that it blocks no deployment.
+  // Skip the data that the stored service already writes, so that it blocks no deployment. A task
+  // with such data waits on its node instead.
   if (const ServicePtr stored = store.Get<pb::Service>(service->id())) {
     for (const auto& [key, data] : CommonDataOf(*stored)) written.erase(key);
   }
@@ -364,8 +367,8 @@ void MarkStrictWriter(const Reader& store, Task* task) {
 
 Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb::ServiceSpec& spec,
                            const pb::ServiceSpec* before) {
-  // The hints in a refusal do not apply to the job of `swarmctl run`. Its node still checks that
-  // job.
+  // Skip the job of `swarmctl run`, because the hints in a refusal would not apply to it. The job's
+  // node still checks for a second writer.
   if (!HasVolumeMounts(spec.task()) || jobs::IsOneOff(spec)) return Status::Ok();
   const ServicePtr service = ServiceWith(spec, "");
   const std::array plans = {cache.DeploymentOf(StackOf(*service), false),

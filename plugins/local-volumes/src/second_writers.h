@@ -21,7 +21,8 @@ struct Overlap {
 };
 // Returns the data that the service writes, except templated data that each task has for itself.
 std::map<std::string, volumes::WrittenData> CommonDataOf(const pb::Service& service);
-// `before` is the stored version of the service, or null.
+// Returns the data that `service` begins to write and that one of `others` writes too. `before` is
+// the stored version of the service, or null.
 std::vector<Overlap> NewOverlaps(const Reader& store, const ServicePtr& service,
                                  const pb::ServiceSpec* before,
                                  const std::vector<ServicePtr>& others);

@@ -76,7 +76,8 @@ ServicePtr TieCache::PlannedDeployment::Find(const std::string& service_name) co
 }
 
 void TieCache::PutDeployment(PlannedDeployment deployment) {
-  // Dropping old entries is safe: such a stack is placed as if Docker's client deployed it.
+  // Dropping an old deployment is safe. Its stack is then placed as if it came from Docker's
+  // client, which announces no deployments.
   constexpr std::size_t kKeptDeployments = 32;
   const std::lock_guard lock(mutex_);
   std::erase_if(deployments_, [&deployment](const PlannedDeployment& old) {

@@ -11,7 +11,8 @@ namespace swarm::local_volumes {
 namespace {
 
 constexpr Duration kTiesTtl = std::chrono::seconds(3);
-// The TTL grows with the number of nodes, because they are probed repeatedly while a task waits.
+// The TTL grows with the number of nodes, because all nodes are probed again each time that the
+// ties expire while a task waits.
 constexpr Duration kTtlPerNode = std::chrono::milliseconds(30);
 // Wait this long after a new service, because Docker's client creates a stack's services one by
 // one, and does not say which is the last.

@@ -197,8 +197,8 @@ void VolumeService::UnlockInherited(kit::Reconciler::Done done) {
   context_.Update(unlock, std::move(done));
 }
 
-// A service can later mount the volume by its name alone, so the volume's driver options need the
-// same permission as they would in a service.
+// Checks the caller's permission for a new volume's driver options, as if a service had them. This
+// is needed because a service can later mount the volume by its name alone.
 Status VolumeService::Admit(const CallContext& call,
                             const api::CreateLocalVolumeRequest& request) const {
   if (request.options().empty()) return Status::Ok();
@@ -286,7 +286,9 @@ void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& 
       for (const Copy& copy : RelatedCopies(*now, service)) nodes.insert(copy.node_id());
     }
   }
-  // Docker Compose or a person may have created a volume since its node's last list.
+  // Ask the nodes for volumes that have no record, because Docker Compose or a person may have
+  // created a volume since its node's last list. A large cluster is searched only for external
+  // volumes.
   constexpr std::size_t kMostNodesToSearch = 16;
   const bool is_small = now->Count(Table::kNode) <= kMostNodesToSearch;
   const auto is_sought = [&](const VolumeMount& mount) {

@@ -8,7 +8,8 @@
 namespace swarm::network_cni {
 namespace {
 
-// A plugin gets its own part of the configuration, plus the settings that apply to the whole list.
+// Returns the input of one CNI plugin: its own part of the configuration, plus the settings that
+// apply to the whole list of plugins.
 Json RequestOf(const Attachment& attachment, std::size_t plugin, const Json& previous) {
   const Configuration& configuration = attachment.configuration;
   Json out = configuration.plugins[plugin];

@@ -37,7 +37,7 @@ class Attacher {
         network_namespace_(std::move(network_namespace)) {}
 
   Status Add(Attachment* attachment) const;
-  // Also succeeds if the configuration allows no checks.
+  // Runs CHECK. Succeeds without running it if the configuration allows no checks.
   Status Check(const Attachment& attachment) const;
   // Continues after an error, and returns the first error.
   Status Delete(const Attachment& attachment) const;

@@ -147,7 +147,8 @@ bool Cabling::IsConnected(const Record& record) const {
                       [](const Attachment& one) { return one.result.is_null(); });
 }
 
-// Only logs faults: reattaching would break connections, and some plugins report false faults.
+// Failures are only logged, not repaired. Attaching the task again would break its connections, and
+// some plugins report false faults.
 void Cabling::Check(const std::string& task_id, const Record& record) const {
   const Attacher attacher(programs_, task_id, record.path);
   for (const Attachment& attachment : record.attachments) {
@@ -173,7 +174,8 @@ Status Cabling::Attach(const std::string& task_id, Record* record) {
   return Status::Ok();
 }
 
-// Rules and address leases outlive the namespace, so a failed DEL has to be retried.
+// Runs DEL for the task's attachments. Firewall rules and address leases outlive the namespace, so
+// a failed DEL has to be retried.
 Status Cabling::Detach(const std::string& task_id, Record record) const {
   // Plugins can free addresses without the namespace. Its path may lead to another namespace by
   // now.

@@ -69,7 +69,8 @@ Result<Json> Programs::Run(const ProgramCall& call, const Json& configuration) c
                                  .descriptors = {input.get(), output.get(), error_output.get()},
                                  .own_process_group = true});
   if (pid < 0) return Status(Code::kUnknown, context + ": " + std::strerror(errno));
-  // Set the limit from outside, as posix_spawn cannot. The program is still being loaded now.
+  // posix_spawn cannot set the child's limit on open files, so set it here. The child is still
+  // loading its program at this point.
   if (const auto limit = base::OriginalOpenFileLimit())
     prlimit(pid, RLIMIT_NOFILE, &*limit, nullptr);
   const auto status =

@@ -18,8 +18,9 @@ constexpr std::uint32_t kSnapLength = 128;
 constexpr int kPacketsPerCall = 256;
 constexpr std::size_t kMaxLearnt = 65536;
 
-// A raw socket receives packets after the firewall and IPsec. For TCP over IPv4, the filter passes
-// only the first packet of a connection.
+// Opens a socket that receives the beginnings of VXLAN datagrams. As a raw socket, it gets them
+// after the firewall and IPsec. Of a task's TCP connection over IPv4, the socket's filter passes
+// only the SYN packets.
 base::Fd OpenRawSocket(bool ipv6) {
   const sock_filter skip_nothing = BPF_STMT(BPF_LDX | BPF_IMM, 0);
   const sock_filter skip_ip_header = BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0);

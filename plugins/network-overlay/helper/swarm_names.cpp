@@ -41,7 +41,8 @@ using base::Fd;
 // query.
 constexpr Duration kDrainTime = std::chrono::seconds(10);
 constexpr Duration kForever = std::chrono::years(100);
-// How long the predecessor gets to stop accepting queries. swarmd waits longer for this process.
+// How long the previous swarm-names gets to stop accepting queries. swarmd waits longer than this
+// for the new process.
 constexpr int kStopMilliseconds = 5'000;
 
 // Sends log lines to swarmd, and drops the lines that swarmd does not read.

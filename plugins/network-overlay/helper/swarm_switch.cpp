@@ -57,8 +57,8 @@ bool Lock(int file, LockPart part, short type) {
   return fcntl(file, F_SETLK, &range) == 0;
 }
 
-// Lets the kernel choose the port, because nftables passes the packets on from the tunnel port.
-// Returns the port, or 0.
+// Binds the socket that receives ESP in UDP. Returns its port, or 0 on failure. The kernel may
+// choose any port, because nftables redirects the packets to it from the tunnel port.
 int BindForEsp(const Fd& socket, bool ipv6) {
   // sockaddr_in has its family and its port at the same offsets, so this struct serves for both.
   sockaddr_in6 address{};

@@ -18,7 +18,7 @@ std::optional<std::uint32_t> ParseAddress(std::string_view text);
 // Guesses the family from the text, without validating the address.
 inline bool IsIpv6(std::string_view address) { return address.find(':') != address.npos; }
 
-// Also true for text that is not an address.
+// Returns true for a loopback address, and also for text that is not an address.
 bool IsLoopback(std::string_view address);
 // Returns "10.0.1.7" for "10.0.1.7/24".
 std::string WithoutPrefix(std::string_view address);

@@ -72,7 +72,8 @@ class DefaultPath {
 
   explicit DefaultPath(const FilterTable& table) : table_(table) {}
 
-  // Returns nothing if the packet returns from the chain, and the chain's policy is not to drop.
+  // Returns where the chain accepts or drops the packet. Returns nothing if the packet returns from
+  // the chain, and the chain's policy is not to drop.
   std::optional<End> Follow(const FilterChain& chain) {
     // The kernel allows no loops and no deeper jumps, but the output of iptables-legacy is
     // unchecked.

@@ -41,15 +41,16 @@ struct FirewallPlan {
   std::vector<std::string> closed = {};
 };
 
-// `name` is the switch's name.
+// Returns the changes that the switch called `name` needs in this table.
 FirewallPlan PlanFirewall(const links::FilterTable& table, const std::string& name);
 std::vector<PresentRule> RulesOfSwitch(const links::FilterTable& table, const std::string& name);
 
 // Whether a rule that swarmd did not add matches the switch's interface by its name or a prefix.
 bool NamesSwitch(const links::FilterTable& table, const std::string& name);
 
-// From version 2 on, firewalld has a reject rule for each pair of interfaces, and may own its
-// table. So the interface is registered with firewalld instead of adding rules.
+// Whether the table has the chains of firewalld 2 or later. That firewalld has a reject rule for
+// each pair of interfaces, and may own its table. So swarmd adds no rules there, and registers the
+// switch's interface with firewalld instead.
 bool IsOfFirewalld2(const links::FilterTable& table);
 
 }  // namespace swarm::network_overlay

@@ -45,7 +45,8 @@ std::string NftScript(const links::FilterTable& table, const FirewallPlan& plan,
   return script;
 }
 
-// `reason` says why the node has not added the rules itself.
+// Returns the message that tells the operator which rules to add to the chain. `reason` says why
+// the node has not added the rules itself.
 std::string NftProblem(const links::FilterTable& table, const std::string& chain,
                        const std::string& reason) {
   return "The chain " + chain + " of the nftables table " + table.family + " " + table.name +
@@ -58,8 +59,9 @@ constexpr const char* kSharedChainReason = "it may filter more than forwarded pa
 
 const char* LegacyProgram(bool ipv6) { return ipv6 ? "ip6tables-legacy" : "iptables-legacy"; }
 
-// Returns nothing if the host has no such table, or no program to read it. The table's existence is
-// checked first, because the program would create it. If the program fails, `problem` is set.
+// Reads the filter table of iptables-legacy. Returns nothing if the host has no such table, or no
+// program to read it. The table's existence is checked first, because the program would create it.
+// If the program fails, `problem` is set.
 std::optional<links::FilterTable> ReadLegacyTable(bool ipv6, std::string* problem = nullptr) {
   std::ifstream names(ipv6 ? "/proc/thread-self/net/ip6_tables_names"
                            : "/proc/thread-self/net/ip_tables_names");
@@ -116,8 +118,9 @@ std::string HostFirewall::Open(const std::string& name, bool ipv6) {
   return problem;
 }
 
-// If another program changes the ruleset meanwhile, the rule handles may be stale. This function
-// then stops and returns its previous result. The caller calls again after every such change.
+// Does the work of Open for nftables. If another program changes the ruleset meanwhile, the rule
+// handles may be stale. This function then stops and returns its previous result. It is called
+// again after every such change.
 std::string HostFirewall::OpenNftables(const std::string& name, bool ipv6) {
   std::uint32_t generation = ruleset_.Generation();
   const auto tables = ruleset_.ForwardingTables();

@@ -28,8 +28,9 @@ bool WriteDigit(const std::string& setting, char digit) {
   return file && write(file.get(), &digit, 1) == 1;
 }
 
-// With IPv6, an interface's "forwarding" only makes it behave as a router. Forwarding per interface
-// needs "force_forwarding", which exists since Linux 6.17.
+// Returns the setting that enables forwarding for one interface. With IPv6 that is
+// "force_forwarding", which exists since Linux 6.17. There, "forwarding" only makes the interface
+// behave as a router.
 std::string SettingOfInterface(bool ipv6, const std::string& name) {
   return ipv6 ? "net/ipv6/conf/" + name + "/force_forwarding"
               : "net/ipv4/conf/" + name + "/forwarding";

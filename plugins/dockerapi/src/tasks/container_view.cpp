@@ -251,7 +251,8 @@ std::string InspectedContainer(const TaskContainer& container) {
   std::string json;
   {
     ObjectWriter out(json);
-    // `docker inspect TASK` looks for a container first, and its user may expect the task's fields.
+    // Add the task's fields if the container has the task's ID. `docker inspect TASK` looks for a
+    // container first, so it gets this answer although its user asked for the task.
     if (container.id() == task.id()) out.Fields(task, kTaskShape);
     out.Text("Id", container.id());
     out.Key("Created") += QuotedTime(task.meta().created_at());

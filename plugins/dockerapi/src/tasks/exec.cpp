@@ -78,7 +78,8 @@ Result<ExecPtr> ReadExec(const Json& body, const TaskContainer& container) {
   for (std::string& word : StringListIn(body, "Cmd")) start->add_command(std::move(word));
   if (start->command().empty()) return Status(Code::kInvalidArgument, "No exec command specified");
   for (std::string& variable : StringListIn(body, "Env")) {
-    // Clients send only the name of a variable that is unset in their environment. Skip it.
+    // Skip a variable without "=". A client sends such a bare name if the variable is unset in the
+    // client's own environment.
     if (variable.contains('=')) start->add_env(std::move(variable));
   }
   start->set_user(TextIn(body, "User"));
@@ -154,7 +155,7 @@ class AttachedExec {
       const std::string line = status.message() + (exec_.terminal() ? "\r\n" : "\n");
       (void)co_await Write(line, true);
     }
-    // The client asks for the exit code as soon as the connection ends.
+    // Set the exit code now, because the client asks for it as soon as the connection ends.
     exec_.exit_code = exec_.exit_code.value_or(kKilled);
     client_.End();
     co_return Status::Ok();

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kTaskIdLength = 25;
 constexpr std::size_t kEngineIdLength = 64;
-// With fewer characters, the name of a service or an image would often fit a task by chance.
+// With a shorter prefix, the name of a service or an image would often match an ID by chance.
 constexpr std::size_t kShortestIdPrefix = 4;
 constexpr std::string_view kSimulatedPrefix = "sim-";
 

@@ -68,8 +68,8 @@ std::optional<TaskContainer> FindOwnTask(const Api& api, const std::string& task
 // On a manager, adds the version and the times of the stored task, which the agent does not keep.
 TaskContainer WithStoredMeta(const Api& api, TaskContainer own);
 
-// Returns the Api's manager. With engines it has a short timeout, because the engines' containers
-// should be served without a leader.
+// Returns the Api's manager. If the Api has engines, calls to the manager get a short timeout, so
+// that the engines' containers are served even while there is no leader.
 Manager ManagerForContainers(const Api& api);
 
 // Returns whether `text` has a form that FindTaskContainer could match.

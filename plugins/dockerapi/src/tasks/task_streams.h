@@ -20,7 +20,8 @@ using TaskStreamReply = Result<std::shared_ptr<const TaskStreamResponse>>;
 Result<std::shared_ptr<ClientStream>> OpenTaskStream(Api& api, const std::string& method,
                                                      TaskStreamRequest first);
 
-// Returns the next response. Fails if the call ends, because callers stop at `end_of_output`.
+// Returns the next response. Callers stop reading at `end_of_output`, so a call that ends here has
+// ended too early, which is an error.
 inline Async<TaskStreamReply> ReadTaskStream(ClientStream& stream) {
   TaskStreamReply reply = co_await ReadReply<TaskStreamResponse>(stream);
   if (reply.ok() && !*reply)
@@ -37,7 +38,7 @@ inline Async<Status> AwaitEndOfCall(ClientStream& stream) {
   }
 }
 
-// The result is false if the call has ended.
+// Sends a request on the call. The result is false if the call has ended.
 inline Future<bool> SendToTask(ClientStream& stream, TaskStreamRequest request) {
   Future<bool> sent;
   stream.Send(Payload::Of(std::move(request)), sent.Callback());

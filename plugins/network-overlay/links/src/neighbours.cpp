@@ -96,7 +96,8 @@ Result<std::vector<Forwarding>> Links::Forwardings(int tunnel) const {
   return Dump<Forwarding>(
       *socket_, "list forwarding entries",
       [tunnel] {
-        // The kernel wants a link's header here.
+        // For this dump, the kernel expects the header of a link message, not of a neighbour
+        // message.
         ifinfomsg header{};
         header.ifi_family = AF_BRIDGE;
         header.ifi_index = tunnel;

@@ -95,7 +95,8 @@ void ElementChanges::Replace(const NftTable& table, const SetElements& before,
 Result<NftSocket> NftSocket::Open() {
   base::Fd opened(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
   if (!opened) return KernelError(errno, "open a socket for nftables");
-  // A transaction is one datagram. The buffer size only limits it, and allocates nothing.
+  // A transaction is one datagram, so it must fit into the send buffer. A large buffer size is only
+  // a limit, and allocates no memory.
   const int largest = 64 << 20;
   setsockopt(opened.get(), SOL_SOCKET, SO_SNDBUFFORCE, &largest, sizeof largest);
   return NftSocket(std::move(opened));

@@ -120,7 +120,8 @@ FilterRule ReadRule(nlmsghdr* answer) {
        one = nla_next(one, &left)) {
     ReadExpression(one, reading);
   }
-  // In a table of both families, nft puts this match before `reject with icmp` by itself.
+  // A match on IPv4 does not count as a condition of a rule that drops. In an `inet` table, nft
+  // itself adds that match before `reject with icmp`.
   if (reading.only_ipv4 && rule.verdict != Verdict::kDrop) rule.other_matches = true;
   return rule;
 }
