@@ -92,8 +92,8 @@ class KernelSwitch final : public Switch {
   Result<std::uint32_t> AddressFor(const TaskPlug& plug);
   Status MakeGateway(const std::string& network, const VethPair& cable);
   Result<std::vector<VethPair>> CablesOf(const TaskPlug& plug, const PluggedTask& task) const;
-  // These two set the path MTU on routes. `also_lift` also removes a limit that is no longer
-  // needed.
+  // These two set the path MTU on the routes of the ingress network and of a task. With
+  // `also_lift`, SetTaskRouteMtu also removes an MTU that a route no longer needs.
   Status SetIngressRouteMtu();
   void SetTaskRouteMtu(const PluggedTask& task, bool also_lift);
   int FittingMtu(const OverlayNetwork& network, int path_mtu) const;

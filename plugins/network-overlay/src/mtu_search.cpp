@@ -21,7 +21,8 @@ void MtuSearch::SetCeiling(int bytes) {
 }
 
 std::vector<int> MtuSearch::Probes() const {
-  // Every round probes the expected size, so that a search caused by mere packet loss ends again.
+  // Every round probes the expected size too. If mere packet loss has started the search, the
+  // answer to that probe ends the search.
   std::set<int> sizes = {Expected()};
   if (!range_) sizes.insert(std::min(Expected() + 1, ceiling_));
   for (int part = 1; range_ && part < kParts; ++part) {

@@ -23,8 +23,8 @@ constexpr const char* kNameProgram = "swarm-names";
 // Shorter than the timeouts of resolvers, so that they do not notice a killed helper.
 constexpr Duration kSuperviseEvery = std::chrono::seconds(1);
 constexpr int kMostUnanswered = 4;
-// A helper that runs or waits for a CPU may leave more pings unanswered, but not any number: it may
-// be in an endless loop.
+// The limit of unanswered pings for a helper that runs or waits for a CPU. Such a helper may only
+// be slow, but it may also be in an endless loop.
 constexpr int kMostUnansweredIfRunnable = 30;
 constexpr int kLastChanceMilliseconds = 2000;
 
@@ -202,7 +202,9 @@ bool NamePublisher::SendSync() {
   return SendNameMessage(channel_, NameMessageOf(NameMessage::SYNC));
 }
 
-// The helper answers pings on the thread that answers tasks. A healthy helper is not waited for.
+// Reads the helper's answers and sends the next ping. Returns false if the helper is gone or hangs.
+// The helper answers pings on the thread that answers tasks. This call waits for an answer only if
+// too many pings are unanswered.
 bool NamePublisher::Ping() {
   const bool slow =
       unanswered_ >= kMostUnanswered &&

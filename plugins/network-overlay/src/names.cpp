@@ -57,7 +57,8 @@ struct Names::Network {
     CountName(service, {standing, endpoint.virtual_ip, true, endpoint.service}, change);
     CountName(service, {standing, endpoint.virtual_ip6, true, endpoint.service}, change);
   }
-  // Counts all names that the endpoint provides.
+  // Adds the endpoint's names to the reference counts if `change` is 1, and subtracts them if it is
+  // -1.
   void CountNames(const Endpoint& endpoint, int change) {
     CountService(endpoint, endpoint.service, change);
     for (const std::string& alias : endpoint.aliases) CountService(endpoint, alias, change);

@@ -79,7 +79,8 @@ void Overlay::Configure(const pb::Node& node) {
   if (!switch_) return;
   // A leader of an earlier release does not send the setting, and that must not disable encryption.
   const bool encrypts = network_report::EncryptionSetting(known).value_or(encrypts_all_);
-  // Save before enabling encryption: the next run follows the file, and must not turn it off.
+  // Save the setting before enabling encryption. Otherwise, after a crash, the next run would read
+  // the old setting from the file and turn encryption off.
   if (encrypts && !encrypts_all_ && node.has_status()) saved_.SaveNode(node, true);
   FollowEncryption(encrypts);
   if (overlay_support_.ok()) UseIngress(known);

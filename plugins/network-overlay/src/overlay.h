@@ -282,8 +282,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // Participant::KeepWhileMachinesAnswer.
   std::optional<std::vector<std::string>> given_up_addresses_;
   std::unique_ptr<Timer> save_snapshot_;
-  // By the name of each member that was loaded from the snapshot. When a timer fires, the records
-  // that the member has not resent are dropped.
+  // A timer for each member that was loaded from the snapshot, by the member's name. When a timer
+  // fires, the records that the member has not resent are dropped.
   std::map<std::string, std::unique_ptr<Timer>> resync_timers_;
   std::vector<pb::EncryptionKey> all_keys_;
   std::vector<std::string> keys_;  // the encryption keys for gossip
@@ -334,8 +334,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   bool confirms_silence_ = false;  // confirms to the dispatcher that other machines are off
   bool serves_names_ = false;
   bool restored_ = false;
-  // After a restart, the kernel knows more of other nodes than this object does, so the kernel's
-  // rules stay until this object has caught up.
+  // True after a restart or a change of address, until this object has learnt the other nodes'
+  // records again. Meanwhile the kernel keeps its earlier rules, because they are more complete.
   bool catching_up_ = false;
   std::unique_ptr<Timer> catch_up_timer_;
   bool stopped_ = false;

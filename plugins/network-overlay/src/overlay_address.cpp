@@ -131,7 +131,8 @@ void Overlay::FollowAddress() {
   const bool named = data_path_ == address_;
   bool moved = wanted_address_ != address_ && !IsLoopback(wanted_address_) &&
                (IsLoopback(address_) || InterfaceWith(address_).empty());
-  // An address that the operator has named stays on its interface, also while a VPN is down.
+  // If the operator has named the address, follow only to a new address of the same interface. So
+  // the node does not switch to another interface while a VPN is down.
   if (moved && named)
     moved = saved_.LastInterface(kForTunnels, address_, "") == InterfaceWith(wanted_address_);
   if (!moved && FindPrivateAddresses() == private_addresses_) return;

@@ -245,7 +245,7 @@ void Overlay::FlushConnectionsSoon(const std::string& address) {
   flush_timer_ = parts_.loop->After(kFlushDelay, [this] {
     flush_timer_.reset();
     auto gone = std::exchange(addresses_to_flush_, {});
-    // Spare addresses that are in use again, by the same task's new record or by a new task.
+    // Do not flush addresses that are in use again, by the same task's new record or by a new task.
     for (const auto& [id, network] : networks_) {
       for (const auto& [key, endpoint] : network.endpoints) gone.erase(endpoint.address);
     }

@@ -459,8 +459,9 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
   });
 }
 
-// If no other task can serve, all new connections fail during kDrainTime. It would then only
-// lengthen the outage.
+// Returns whether the task should keep running for kDrainTime after its withdrawal. If no other
+// task can serve, all new connections fail during that time, so waiting would only lengthen the
+// outage.
 bool Overlay::NeedsDrainTime(const Task& task) const {
   const auto& ingress = task.plan.ingress;
   const bool has_domain =

@@ -27,7 +27,8 @@ void Overlay::FollowEncryption(bool all) {
   for (auto& [id, network] : networks_) {
     if (!set.ok() || !std::exchange(network.installed, false)) continue;
     set = Install(network);
-    // The network is still in the kernel, and the next attempt must find it.
+    // Even if Install has failed, the network is still in the kernel. The next attempt reinstalls
+    // only networks that are marked as installed.
     network.installed = true;
   }
   encryption_failed_ = !set.ok();
@@ -45,8 +46,9 @@ void Overlay::FollowEncryption(bool all) {
   SaveSnapshotSoon();
 }
 
-// Also admits the members' gossip addresses: a Docker Engine with a separate data path may send
-// tunnel packets from there.
+// Makes the tunnel port accept packets only from the peers' nodes and from live members. The
+// members' gossip addresses are included, because a Docker Engine with a separate data path may
+// send tunnel packets from its gossip address.
 void Overlay::AdmitOnlyMembers() {
   if (catching_up_) return;
   std::set<std::string> addresses;

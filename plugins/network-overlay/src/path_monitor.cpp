@@ -75,7 +75,8 @@ void PathMonitor::Tick() {
 void PathMonitor::FollowPathMtu() {
   const Reach::Sizes sizes = reach_.Measured();
   if (sizes.limit == 0 || sizes.limit == path_mtu_) return;
-  // After a restart, the node with the smallest MTU may be the last to be measured.
+  // Raise the MTU only once all nodes are measured: after a restart, the node with the smallest MTU
+  // may come last.
   if (path_mtu_ != 0 && sizes.limit > path_mtu_ && !sizes.complete) return;
   if (sizes.limit < kEthernetMtu || path_mtu_ != 0) {
     parts_.log.Info(

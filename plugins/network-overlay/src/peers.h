@@ -34,7 +34,7 @@ class Peers {
   std::vector<RemotePeer> Owners(const Members& members) const;
   // Returns the addresses that several live nodes claim, each with these nodes.
   std::map<std::string, std::set<std::string>> Disputes(const Members& members) const;
-  // Whether a living member has a later task at this member's address.
+  // Returns whether a live member claims `address` for a newer task than `member` does.
   bool IsOutranked(const std::string& address, const std::string& member,
                    const Members& members) const;
   std::vector<RemotePeer> ClaimsOf(const std::string& address) const;

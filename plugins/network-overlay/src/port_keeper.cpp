@@ -117,7 +117,8 @@ Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
   }
   const bool reserve = reserved_ < most_reserved_;
   if (!reserve && port == 0) {
-    // The kernel could choose the same port again, because no socket would reserve it.
+    // Refuse, because no socket would reserve the chosen port, and the kernel could choose it
+    // again.
     return Status(Code::kResourceExhausted,
                   "cannot choose a port of this host: " + FileLimitAdvice(most_reserved_));
   }
@@ -127,7 +128,8 @@ Result<std::uint16_t> PortKeeper::Take(Protocol protocol, std::uint16_t port,
         "reach them only if their tasks have IPv6",
         {{"error", FileLimitAdvice(most_reserved_)}});
   }
-  // A free port for IPv4 may be in use for IPv6.
+  // If the kernel chooses the port, try several times: a port that is free for IPv4 may be in use
+  // for IPv6.
   for (int attempts = port == 0 ? 20 : 1;; --attempts) {
     Kept kept{.address = address, .reserved = reserve, .sockets = {}};
     Result<std::uint16_t> taken = port;

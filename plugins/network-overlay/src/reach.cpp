@@ -118,7 +118,9 @@ Reach::Sizes Reach::Measured() const {
     }
     const int outer = size + options_.overhead;
     lower(sizes.answered, outer);
-    // No echo is larger than the ingress network's MTU. Above Ethernet's MTU, the route decides.
+    // No echo is larger than the ingress network's MTU, so the path may carry more than an echo of
+    // that size shows. If such an echo also fills Ethernet's MTU, only the route's MTU sets the
+    // limit.
     if (size < options_.mtu || outer < kEthernetMtu) lower(sizes.limit, outer);
   }
   return sizes;

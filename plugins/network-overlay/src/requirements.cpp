@@ -61,7 +61,8 @@ void CheckNodePorts(const std::string& address, machine_check::Report& report) {
                         ", and overlay networks need it; stop that program, or run `docker swarm "
                         "leave` if it is Docker");
   }
-  // Tunnel sockets belong to no process, so this node's own sockets would look like a conflict.
+  // Skip the check if this node has a switch. Tunnel sockets belong to no process, so this node's
+  // own sockets would look like a conflict.
   if (!report.thorough || ::access((report.state_dir + "/network/lock").c_str(), F_OK) == 0) return;
   if (const auto conflict =
           machine_check::ConflictAt({"", SwitchOptions().tunnel_port, true}, report.state_dir)) {

@@ -82,7 +82,8 @@ std::string SavedTasks::LastName() {
 }
 
 Result<std::string> SavedTasks::NameFor(const std::string& address, const std::string& fresh) {
-  // Other members refuse a known name at another address.
+  // The name is saved with its address, because other members refuse a known name at another
+  // address.
   return ReadOrSaveValueFor(kMemberFile, address, fresh);
 }
 

@@ -32,7 +32,8 @@ Status ForgetStaleFlows(const Uplink& uplink, const std::vector<PublishedService
 
   return links::ForgetUdpFlows(uplink.ipv6, [&](const links::UdpFlow& flow) {
     if (!flow.destination.loopback() && !own.contains(flow.destination)) {
-      // Such a flow is stale if a task began it while the masquerading rule was missing.
+      // The flow goes to another machine. It is stale if a task began it while the masquerading
+      // rule was missing.
       return flow.reply_destination == *switch_end;
     }
     const auto port = ports.find(flow.port);

@@ -47,7 +47,7 @@ void Switch::AllowManyNeighbours(const Logger& log) {
        {std::pair("gc_thresh2", 49152), std::pair("gc_thresh3", 65536)}) {
     for (const std::string family : {"ipv4", "ipv6"}) {
       const std::string setting = "net/" + family + "/neigh/default/" + name;
-      // Only the machine's own namespace has these settings.
+      // The value is empty in any namespace but the machine's own, which alone has these settings.
       const std::string now = links::ReadSetting(setting);
       if (now.empty() || std::atoi(now.c_str()) >= least) continue;
       if (links::WriteSetting(setting, std::to_string(least)).ok()) {

@@ -145,7 +145,7 @@ class Switch {
   virtual std::vector<std::string> Networks() const = 0;
   virtual Status SetPeer(std::string_view network, const RemotePeer& peer) = 0;
   virtual void RemovePeer(std::string_view network, const RemotePeer& peer) = 0;
-  // Makes the kernel's entries what they should be. Returns how many were wrong.
+  // Makes the kernel's entries for the network match `peers`. Returns how many entries were wrong.
   virtual Result<int> Repair(std::string_view network, const std::vector<RemotePeer>& peers) = 0;
 
   // Sets the largest packet, with the tunnel's headers, that reaches all other nodes. Tasks and
@@ -186,8 +186,8 @@ class Switch {
   // routes of that family.
   virtual Status SetReturnRoutes(const std::vector<ReturnRoute>& routes, bool ipv6) = 0;
 
-  // Addresses within the switch: where the name server listens; the host's and the switch's end of
-  // the uplink.
+  // These return the address at which the name server listens, and the addresses of the host's and
+  // the switch's end of the uplink.
   virtual std::string gateway_address() const = 0;
   virtual std::string host_end() const = 0;
   virtual std::string switch_end() const = 0;

@@ -88,7 +88,8 @@ Status SwitchEncryption::SetKeys(std::vector<TunnelKey> keys) {
 Status SwitchEncryption::EncryptAll(bool all) {
   all_ = all;
   if (!all) std::erase_if(networks_, [](const auto& one) { return one.second.tunnels.empty(); });
-  // When enabling, remove nothing: after a restart, the kernel has policies for unknown nodes.
+  // When enabling, remove nothing: after a restart, the kernel has policies for nodes that this
+  // object does not know yet.
   return Apply(!all);
 }
 

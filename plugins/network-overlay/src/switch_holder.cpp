@@ -54,8 +54,8 @@ Result<SwitchHolder> SwitchHolder::Own(const std::string& folder) {
   if (!lock) return Status(Code::kFailedPrecondition, "cannot open " + path + ErrnoSuffix());
   for (auto waited = std::chrono::milliseconds(0); !LockAsOwner(lock.get()); waited += kWait) {
     if (waited > kHelperCleanupTime) {
-      // The helper takes this lock at each wakeup, and may hang while holding it. A swarmd's lock
-      // has no PID, so no swarmd is killed here.
+      // Kill a helper that holds the lock: the helper takes it at each wakeup, and may have hung
+      // since. This cannot kill a swarmd, because a swarmd's lock reveals no PID.
       EndHelpers(lock.get(), LockPart::kOwner);
       if (LockAsOwner(lock.get())) break;
       return Status(Code::kFailedPrecondition,

@@ -20,7 +20,7 @@ namespace {
 // once.
 constexpr const char* kPathMtuInterface = "lo";
 
-// A route needs no MTU if its interface's MTU is small enough.
+// Returns the MTU to set on a route, or 0 if the interface's own MTU is small enough.
 int RouteMtu(int fitting, int of_interface) { return fitting < of_interface ? fitting : 0; }
 
 }  // namespace

@@ -74,8 +74,8 @@ Result<SwitchNetwork> SwitchNetwork::Make(SwitchKernel& kernel, const OverlayNet
   }
   SWARM_RETURN_IF_ERROR(out.MakeBridge(kernel));
   SWARM_RETURN_IF_ERROR(out.SetAddresses(kernel.links));
-  // The kernel drops packets from a broadcast address, but a client on a larger LAN may have that
-  // address.
+  // Remove the subnets' broadcast routes. The kernel drops packets from a broadcast address, but a
+  // client on a larger LAN may have that address.
   for (const Segment& segment : out.segments_) {
     SWARM_RETURN_IF_ERROR(kernel.links.RemoveBroadcastRoute(out.bridge_, segment.subnet));
   }

@@ -59,7 +59,8 @@ Status SwitchNetwork::RemovePeer(links::Links& links, const RemotePeer& peer) co
     return Status::Ok();
   }
   SWARM_RETURN_IF_ERROR(links.RemoveForwarding(entry.tunnel, entry.forwarding));
-  // Otherwise the next owner of the address would be looked for behind the tunnel.
+  // Make the bridge forget the MAC too. Otherwise it would send the packets for the address's next
+  // owner into the tunnel.
   return links.ForgetLearnt(entry.tunnel, mac);
 }
 

@@ -53,7 +53,8 @@ Result<std::uint32_t> KernelSwitch::FreeAddress() {
 Result<std::uint32_t> KernelSwitch::AddressFor(const TaskPlug& plug) {
   if (!plug.way_out) return FreeAddress();
   const auto own = links::ParsePrefix(plug.interfaces.at(*plug.way_out).address);
-  // A task of a removed network may have the same address while it stops.
+  // Use the task's address on that network, unless it is taken: a task of a removed network may
+  // have the same address while it stops.
   if (own && !addresses_.contains(own->address)) return own->address;
   return FreeAddress();
 }
@@ -73,7 +74,8 @@ Status KernelSwitch::MakeGateway(const std::string& network, const VethPair& cab
 Result<std::vector<VethPair>> KernelSwitch::CablesOf(const TaskPlug& plug,
                                                      const PluggedTask& task) const {
   std::vector<VethPair> cables;
-  // An engine numbers its own interfaces from eth0 on, whatever the namespace has.
+  // A standalone container's engine numbers its own interfaces from eth0 on, even if those names
+  // are taken. So use another prefix there.
   const std::string prefix = plug.standalone ? "swarm" : "eth";
   bool ipv6 = false;
   for (const TaskPlug::Interface& interface : plug.interfaces) {

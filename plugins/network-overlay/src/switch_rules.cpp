@@ -149,7 +149,8 @@ void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& e
       const auto gateway = ValidAddress(task.gateway_address, uplink.ipv6);
       if (!gateway || task.target == 0) continue;
       const std::string here = *gateway + " . " + std::to_string(task.target);
-      // Other nodes may not have heard yet that the task is no longer ready.
+      // Accept connections from other nodes even if the task is no longer ready, because those
+      // nodes may not know that yet.
       if (on_ingress && ingress) elements.Add("arrivals", *ingress + " . " + port, here);
       if (!task.ready) continue;
       add(here);
@@ -226,7 +227,8 @@ std::vector<KernelSetting> SwitchSettings() {
       {"net/ipv4/ip_forward", "1"},
       // Resets and ICMP errors inherit the refused packet's mark, and so take its return route.
       {"net/ipv4/fwmark_reflect", "1"},
-      // Clients that came through another node have addresses from anywhere.
+      // Accept any source address, because a client that came through another node may have any
+      // address.
       {"net/ipv4/conf/all/accept_local", "1"},
       {"net/ipv4/conf/all/rp_filter", "0"},
       {"net/ipv4/conf/default/rp_filter", "0"},

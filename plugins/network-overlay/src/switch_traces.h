@@ -18,7 +18,8 @@ std::uint32_t SecurityGroup(const std::string& name);
 
 // Returns the tables of the calling thread's namespace, or none if they cannot be read.
 std::vector<links::FilterTable> TablesOnHost();
-// Both are pure functions.
+// These two are pure functions. They return the names of the switches that own any of `tables`, and
+// an nft script that deletes the tables of the switch `name`.
 std::vector<std::string> SwitchesWithTables(const std::vector<links::FilterTable>& tables);
 std::string RemovalOfTables(const std::vector<links::FilterTable>& tables, const std::string& name);
 

@@ -21,7 +21,8 @@ Status KernelSwitch::AdoptTunnels() {
   return guard_.tunnel_ids.empty() ? RemoveOldEncryption() : Status::Ok();
 }
 
-// The IPsec policies of an earlier run would block tunnels that are no longer encrypted.
+// Removes the IPsec states and policies of an earlier run, which would block tunnels that are no
+// longer encrypted.
 Status KernelSwitch::RemoveOldEncryption() {
   return kernel_->host.Inside([this] {
     if (const auto security = links::Security::Open(SecurityGroup(name()))) security->RemoveAll();
@@ -112,8 +113,8 @@ Status KernelSwitch::OpenEncryption() {
   return Status::Ok();
 }
 
-// The nftables rules are installed before any peer is known, so no packet leaves the node in the
-// clear.
+// Sets up the network's encryption. This installs the nftables rules before any peer is known, so
+// no packet leaves the node in the clear.
 Status KernelSwitch::Encrypt(const OverlayNetwork& network) {
   SWARM_RETURN_IF_ERROR(OpenEncryption());
   std::set<std::uint32_t> tunnels;

@@ -23,7 +23,7 @@ constexpr std::uint32_t kFirstUplink = 0xa9fe3f00;  // 169.254.63.0
 // The mark of packets that tasks send out of the node. ReturnRoutes uses other marks.
 constexpr links::MarkRule kOutbound{.mark = 0xfffffffe, .table = 2};
 
-// A setting that the kernel lacks is not needed.
+// Writes a kernel setting. Succeeds also if the kernel lacks the setting, which is then not needed.
 Status SetIfThere(const std::string& path, const std::string& value) {
   const Status status = links::WriteSetting(path, value);
   return status.code() == Code::kNotFound ? Status::Ok() : status;
@@ -169,9 +169,10 @@ std::string SwitchRulesFor(const Prefix& gateway, const UplinkEnds& ends) {
          Definition("outbound", std::to_string(kOutbound.mark)) + std::string(kGatewayTable);
 }
 
-// The switch has routes and addresses in the subnets of all its networks, and the LAN may use the
-// same subnets. A task sends through the gateway only packets for none of its own networks. So all
-// such packets go to the host, and replies are accepted from any address.
+// Routes all outbound packets of tasks to the host, and accepts replies from any address. The
+// switch's ordinary routes would not do: they cover the subnets of all its networks, and the LAN
+// may use the same subnets. A task's packets for its own networks are not affected, because they do
+// not go through the gateway.
 Status RouteOutbound(SwitchKernel& kernel, const UplinkEnds& ends) {
   SWARM_RETURN_IF_ERROR(kernel.inside.Inside([] {
     return links::WriteSetting(std::string("net/ipv4/conf/") + kUplink + "/accept_local", "1");

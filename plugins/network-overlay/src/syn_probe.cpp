@@ -75,7 +75,8 @@ tcphdr SynHeader(const SocketAddress& from, const SocketAddress& to, std::uint32
   head.doff = sizeof head / 4;
   head.syn = 1;
   head.window = htons(0xffff);
-  // The pseudo headers of IPv4 and IPv6 add up to these bytes plus the two addresses.
+  // The checksum covers a pseudo header. For both IPv4 and IPv6, that header has the same sum as
+  // these bytes plus the two addresses.
   std::string summed = {0, IPPROTO_TCP, 0, sizeof head};
   for (const base::IpAddress& address : {from.address(), to.address()}) {
     summed.append(address.data(), address.data() + address.size());

@@ -202,7 +202,8 @@ std::string Words(const Strings& strings) {
   return out;
 }
 
-// A task without overlay networks queries the upstream servers directly.
+// Returns the content of a task's resolv.conf. A task without overlay networks queries the upstream
+// servers directly.
 std::string ResolvConf(const pb::ContainerSpec::DNSConfig& dns, bool on_overlay) {
   std::string out;
   std::string options = Words(dns.options());

@@ -145,7 +145,9 @@ links::SetElements ElementsOf(const VirtualIp& virtual_ip) {
   return elements;
 }
 
-// This chain runs after any rules with which a program forwards ports to its own containers.
+// Returns the chain that redirects TCP connections to the address of the task's hostname (see
+// TaskAddresses), or "" if none is needed. The chain runs after any rules with which a program
+// forwards ports to its own containers.
 std::string ToHostnameChain(const TaskAddresses& addresses, bool ipv6) {
   const auto from = ValidAddress(addresses.at_gateway, ipv6);
   const auto to = ValidAddress(addresses.of_hostname, ipv6);

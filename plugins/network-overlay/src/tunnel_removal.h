@@ -6,8 +6,9 @@
 
 namespace swarm::network_overlay {
 
-// The kernel removes tunnels later than their namespace. Meanwhile they would work without the
-// rules of TunnelGuard and without encryption, and would block their IDs for other switches.
+// Call this before the namespace is removed, because the kernel would remove the tunnels only some
+// time after the namespace. Meanwhile they would work without the rules of TunnelGuard and without
+// encryption, and would block their IDs for other switches.
 inline Status RemoveTunnels(links::Links& in_switch) {
   SWARM_ASSIGN_OR_RETURN(const auto all, in_switch.List());
   for (const links::Link& link : all) {

@@ -223,7 +223,8 @@ void Notifier::Post(const std::string& id, const std::string& text,
   transport_->Send(WebhookRequest(receivers_.at(id).url, text), context_.Bind(std::move(answered)));
 }
 
-// Only the first error of a series is logged and stored, so a dead webhook does not fill the log.
+// Records the result of a delivery. `error` is empty after a success. Only the first error of a
+// series is logged and stored, so a dead webhook does not fill the log.
 void Notifier::Record(const std::string& error, Receiver* receiver) {
   api::Receiver& public_info = receiver->public_info;
   const bool failed = !error.empty();

@@ -33,7 +33,7 @@ http::Request WebhookRequest(const std::string& url, const std::string& text) {
   return request;
 }
 
-// The response's body is left out, because many servers quote the URL's secret path in it.
+// The error text omits the response's body, because many servers quote the URL's secret path there.
 std::string DeliveryError(std::string_view url, const Result<http::Reply>& reply) {
   if (!reply.ok()) {
     return "no answer: " +

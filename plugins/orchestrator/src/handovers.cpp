@@ -211,7 +211,8 @@ void Handovers::Review(const std::string& next_id) {
   }
 }
 
-// The transaction re-evaluates the step, and its events trigger the next review.
+// Writes the next step of the handover to `next`. The transaction decides the step anew, and the
+// commit's events trigger the next review.
 void Handovers::Write(const Task& next) {
   writes_.Batch(
       next.service_id, 1,

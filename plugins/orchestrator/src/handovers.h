@@ -25,7 +25,8 @@ class Handovers {
     Function<void(const Task& next, const TaskPtr& old)> start_after;
     // Replaces a task on a drained node that has lost its successor.
     Function<void(const Task& old)> replace;
-    // Called if the node is active again, so that one of the two started tasks is surplus.
+    // Called if a drained node became active again after the successor had started. One of the two
+    // tasks is then surplus.
     Function<void(const std::string& service_id)> reconcile;
   };
 

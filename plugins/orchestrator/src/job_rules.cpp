@@ -86,7 +86,8 @@ Slot JobHistoryBeyond(const pb::Service& service, const Slot& tasks, std::int64_
     has_deciding_task |= decides_slot;
     if (!decides_slot && !on_node) ended.push_back(task);
   }
-  // Keep the last task of a slot that was given up, because it is the only evidence of that.
+  // If a slot was given up, keep its last task, because nothing else records that the slot was
+  // given up.
   if (const auto found = std::find(ended.begin(), ended.end(), last);
       !has_deciding_task && found != ended.end()) {
     ended.erase(found);

@@ -6,7 +6,8 @@
 namespace swarm::orchestrator {
 namespace {
 
-// The number of slots is limited, because each removed slot rewrites the whole record.
+// Hostnames are saved only up to this slot number, because the whole record is rewritten for each
+// removed slot.
 constexpr std::uint64_t kLastSavedSlot = 256;
 
 // Keyed by service ID. The labels map slot numbers to hostnames.

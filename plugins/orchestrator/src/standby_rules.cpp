@@ -45,7 +45,8 @@ bool AnyWantedInSlot(const View& view, const Task& task,
 Status StandbyStep::Apply(Transaction& tx, const SharedParts& parts, TaskTime now) const {
   if (kind == Kind::kRemove) return RaiseDesired(tx, standby_id, pb::REMOVE);
   if (kind == Kind::kRetire) return RaiseDesired(tx, standby_id, pb::SHUTDOWN);
-  // If anything has changed since the review, the change's event triggers another review.
+  // Do nothing if the kept task has changed since the review. The change's event triggers another
+  // review.
   const TaskPtr old = kept ? tx.GetTask(kept->id) : nullptr;
   if (old && old->version != kept->version) return Status::Ok();
   if (kind == Kind::kPromote) return PromoteStandby(tx, standby_id);
@@ -100,7 +101,8 @@ StandbyStep::Kind StandbyRules::WithoutStandby(const Task& kept, const KeptSlot&
   if (!IsOfJob(kept) && AnyWantedInSlot(view_, kept, serves)) return kEndKept;
   if (!IsReplaceable(kept)) return kNone;
   if (!slot.failed || !HasRightVersion(*slot.failed, kept)) return kCreate;
-  // Standbys may fail because of the outage itself, so their attempts are counted separately.
+  // Standbys may fail because of the outage itself, so their failures are counted separately from
+  // the slot's restarts.
   const std::uint64_t attempts = slot.failed->spec->restart().max_attempts();
   const bool again = attempts == 0 || slot.failures <= attempts;
   const Duration delay = RestartSupervisor::DelayAfter(*slot.failed);

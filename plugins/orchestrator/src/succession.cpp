@@ -33,7 +33,8 @@ bool ReferencedObjectsExist(const pb::TaskSpec& spec, const Reader& reader) {
          });
 }
 
-// With start-first, a successor that has started leaves the slot to the old task until it serves.
+// Returns whether `next` has taken over its slot. With start-first, the slot stays with the old
+// task until `next` serves.
 bool HasTakenOver(const pb::Service& service, const Task& next) {
   return next.desired_state == pb::RUNNING && (!slots::StartsFirst(service) || Serves(next));
 }

@@ -41,7 +41,8 @@ void Updater::Resume(const View& view, const Task& task) {
   const SlotKey key = SlotOf(task);
   if (ToleratesFailures() && AnyAttempt(view, key, HasFailed)) return;
   if (!IsWanted(task)) {
-    // The restart policy gave the slot up before any leader counted the failure.
+    // The restart policy has given the slot up, and no leader has counted that failure yet. Count
+    // it now.
     if (HasFailed(task) && task.created_at >= began_) TaskEnded(task);
     return;
   }
@@ -66,7 +67,8 @@ void Updater::ReviewSlot(const SlotKey& key) {
         down_.insert(key);
       } else if (!ToleratesFailures() && !FindsNoNode(*task) && !IsKept(*task, *view)) {
         restarting_.insert(key);
-        // The update would otherwise wait for ever for a slot whose restarts keep failing.
+        // Monitor the restarted task. Otherwise the update would wait for ever for a slot whose
+        // restarts keep failing.
         if (!IsTerminal(task->status.state)) taking_over_.insert(task->id);
       }
     }

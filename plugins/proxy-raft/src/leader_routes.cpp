@@ -56,8 +56,8 @@ Route RouteWithoutLeader(std::vector<Member> members) {
                    : Route::Nowhere({Code::kUnknown, std::move(text), Cause::kNoLeader});
 }
 
-// With an external log, as in etcd, any manager that reaches it can lead, so the other managers do
-// not matter.
+// The same for an external log, such as etcd. Any manager that reaches the log can lead, so the
+// number of managers that are left does not matter.
 Route RouteWithoutLeader(const ExternalLog& log, std::int64_t leaderless_ms) {
   const std::string text = "The swarm does not have a leader.\n";
   const Status available = log.Availability();

@@ -61,7 +61,8 @@ void LeaderWatch::Close() {
   channel_.reset();
 }
 
-// Uses a new channel, because a failed channel backs off before it reconnects.
+// Opens a new channel each time, because a channel that has failed would back off before it
+// reconnects.
 void LeaderWatch::Connect() {
   channel_ = transport_->NewChannel(leader_);
   if (!channel_) return ConnectAfter(kWatchBackoff.At(failures_++));

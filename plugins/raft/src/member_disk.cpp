@@ -155,8 +155,8 @@ void MemberDisk::Add(Ready batch) {
   const bool empty = !NeedsDisk(batch) && batch.messages_after_write.empty() && batch.mark.empty();
   if (empty) return;
   const std::lock_guard lock(mutex_);
-  // Keep only the latest batch without work: each heartbeat brings one, and they must not pile up
-  // behind a hung write.
+  // Of consecutive batches with nothing to write or to send afterwards, keep only the latest. Each
+  // heartbeat brings such a batch, and they must not pile up behind a hung write.
   if (!NeedsDisk(batch) && batch.messages_after_write.empty() && !queue_.empty() &&
       !NeedsDisk(queue_.back()) && queue_.back().messages_after_write.empty())
     queue_.pop_back();
@@ -184,8 +184,8 @@ void MemberDisk::BeginWrite(std::unique_lock<std::mutex> lock) {
   RunOn(*disk_, installs ? &MemberDisk::MarkInstalled : &MemberDisk::WriteLog, std::move(batches));
 }
 
-// Called just before the write, so that batches added while the disk's thread woke up share the
-// sync.
+// Moves the queued batches, up to the next snapshot, to the end of `batches`. This is called just
+// before the write, so that batches added while the disk's thread woke up share the sync.
 void MemberDisk::TakeFollowing(std::vector<Ready>& batches) {
   // A snapshot from the leader replaces everything, so it is written alone.
   if (batches.front().snapshot != nullptr) return;
@@ -270,7 +270,8 @@ void MemberDisk::ReportBroken(const Status& why) {
                       "\ncheck the disk, then start this manager again"));
 }
 
-// After a full disk the log is unchanged: it holds nothing of `batches`.
+// Puts `batches` back into the queue, and schedules a retry. A write to a full disk leaves the log
+// unchanged, so the log holds nothing of `batches`.
 void MemberDisk::OnFull(std::vector<Ready> batches, const Status& why) {
   log_.Warn("Cannot write the log; changes are refused", {{"error", why.message()}});
   {
@@ -325,7 +326,8 @@ void MemberDisk::TidyUp(bool alone) {
   SnapshotIfDue();
 }
 
-// Entries stay in memory for members that lag behind. A member that is alone keeps only the newest.
+// Drops old entries from memory if this member is alone. In a larger group they stay, for members
+// that lag behind.
 void MemberDisk::TrimEntriesInMemory() {
   if (!alone_ || held_bytes_ <= kSoleMemberMemoryBytes) return;
   std::vector<Entry> entries;
@@ -454,7 +456,7 @@ void MemberDisk::OnSnapshotFailed(const Status& why) {
   } else {
     snapshotting_ = false;
   }
-  // Each attempt copies the whole store, so wait for a number of entries.
+  // Each attempt copies the whole store, so wait for further entries before the next attempt.
   next_snapshot_try_ = applied_ + (1 + rules_.interval / 10);
   if (why.code() != Code::kCancelled) {
     unsaved_snapshot_ = log_.Raise("Cannot save a snapshot; the log grows until one succeeds",

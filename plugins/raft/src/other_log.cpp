@@ -65,7 +65,7 @@ Result<bool> IsSuperseded(const consensus::OpenedMember& own, const Result<LogId
     if (!own.alone() || !SaysRemoved(there.status())) return false;
     return CannotReturn("has removed node " + options.node_id, options);
   }
-  // A member that lags may not know the id of its own log yet.
+  // Compare the member IDs too, because a member that lags may not know the ID of its own log yet.
   const bool same_group = there->caller_member_id() == own.self.raft_id() ||
                           own.membership.voters.contains(there->member_id());
   if (same_group || there->log_id() <= own.membership.log_id()) return false;
@@ -86,8 +86,8 @@ void AreRunning(const std::shared_ptr<PeerParts>& parts,
   IdentifyLog(*parts, next.addr(),
               [parts, members = std::move(members), wanted, id = next.raft_id(),
                done = std::move(done)](const Result<LogIdentity>& answer) mutable {
-                // Docker Engines and earlier releases cannot report their ID, and may well belong
-                // to this group.
+                // Docker Engines and earlier releases cannot report their ID. They count as
+                // running, because they may well belong to this group.
                 const bool runs = answer.ok() ? answer->member_id() == id
                                               : answer.status().code() == Code::kUnimplemented;
                 AreRunning(parts, std::move(members), runs ? wanted - 1 : wanted, std::move(done));

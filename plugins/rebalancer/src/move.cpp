@@ -25,7 +25,8 @@ constexpr Duration kTidyUpTime = std::chrono::seconds(10);
 bool IsWanted(const TaskPtr& task) { return task && task->desired_state <= pb::RUNNING; }
 bool IsLive(const TaskPtr& task) { return IsWanted(task) && !IsTerminal(task->status.state); }
 
-// Ranks a task by how much its slot would lose without it.
+// Returns a higher number for a task that the slot should rather keep: first a task that should
+// run, then the task with the more advanced state.
 int KeepPriority(const Task& task) {
   if (IsTerminal(task.status.state)) return -1;
   return (task.desired_state == pb::RUNNING ? 1000 : 0) + static_cast<int>(task.status.state);
@@ -146,8 +147,8 @@ Step Move::Stop(const View& view, SteadyTime now) {
   return step;
 }
 
-// The orchestrator owns the slot again, but the service's next move waits until the new task has
-// run for a while.
+// Watches the new task after it has taken over. The orchestrator owns the slot again, but the
+// service's next move waits until the new task has run for a while.
 Step Move::Watch(const View& view, SteadyTime now) {
   const TaskPtr next = view.GetTask(tasks_.new_id);
   if (!IsWanted(next) && WantedIn(view, tasks_).empty()) return Refill();
@@ -183,7 +184,7 @@ Step Move::TidyUp(const View& view, SteadyTime now) {
     const bool ran = task->status.state >= pb::RUNNING;
     step.raises.push_back({task->id, ran ? pb::SHUTDOWN : pb::REMOVE});
   }
-  // The new task was created to wait for the old task. If that is gone, start the new task.
+  // The new task was created to wait for the old task. If the old task is gone, start the new task.
   const bool alone = wanted.size() == 1 && wanted[0]->id == tasks_.new_id;
   if (alone && IsLive(wanted[0]) && wanted[0]->desired_state < pb::RUNNING) {
     step.raises.push_back({tasks_.new_id, pb::RUNNING});

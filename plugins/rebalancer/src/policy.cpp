@@ -23,13 +23,13 @@ bool HasData(const pb::ServiceSpec& spec) {
   });
 }
 
-// Returns whether tasks are always restarted. Other tasks would repeat their work if they were
-// moved.
+// Returns whether the service's tasks are always restarted. A task that is meant to exit would
+// repeat its work if it were moved.
 bool RunsForEver(const pb::ServiceSpec& spec) {
   return !spec.task().has_restart() || spec.task().restart().condition() == pb::RestartPolicy::ANY;
 }
 
-// `by_default` applies to a service without the label.
+// `by_default` stands in for the label `swarm.rebalance` if the service does not have it.
 bool IsMovable(const pb::Service& service, bool by_default, WallTime now) {
   const pb::ServiceSpec& spec = service.spec();
   automation::Labels labels(spec, kPrefix);

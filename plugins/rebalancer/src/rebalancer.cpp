@@ -201,7 +201,8 @@ void Rebalancer::ContinueSearch() {
   if (ended->incomplete) KeepTickingFor(2 * kTick);
 }
 
-// Starts after the service of the last move, so that services take turns.
+// Tries the services in order, beginning after the service of the last move, so that services take
+// turns.
 bool Rebalancer::BeginPlanned() {
   if (planned_.empty()) return false;
   const ViewPtr view = context_.Read();

@@ -119,7 +119,8 @@ void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::Re
   }
 }
 
-// A heuristic: only the user knows whether a service that is never restarted will exit by itself.
+// Returns whether the service has a live task, is never restarted, and is neither a job nor looks
+// like a server. This is a heuristic: only the user knows whether the task will exit by itself.
 bool MayBeRunningMigration(const pb::Service& service, const Reader& store) {
   const pb::ServiceSpec& spec = service.spec();
   if (services::LooksLikeServer(spec) || task_counts::IsJob(spec) ||
@@ -149,7 +150,8 @@ bool EndsTasksOf(const pb::Service& service, const api::ReleasePlan& plan) {
   if (step == plan.steps().end())
     return plan.prune() &&
            std::ranges::count(plan.orphans(), service.id(), &api::ReleasePlan::Stored::id) > 0;
-  // The plan waits for a service that it turns into a migration.
+  // If the plan turns the service into a migration, it waits for the service's tasks instead of
+  // ending them.
   if (jobs::RunsOnce(step->spec())) return false;
   return step->action() == api::ReleasePlan::REPLACE ||
          (step->action() == api::ReleasePlan::UPDATE &&

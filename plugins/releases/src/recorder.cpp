@@ -186,7 +186,8 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
     if (before == newest_.services().end()) continue;
     const api::ReleasedService& earlier = before->second;
     recorded.set_completed(earlier.completed() && IsAsRecorded(*service, earlier));
-    // A retry, or the rest of an unfinished release, must not hide what that release has broken.
+    // A retry, or the rest of an unfinished release, inherits `was_failing`. Otherwise a service
+    // that the earlier release has broken would count as having failed before.
     const bool continues =
         is_retry || (earlier.changed() && (newest_.incomplete() || awaits_writes()));
     recorded.set_was_failing(continues ? earlier.was_failing() : failing_.contains(name));
@@ -296,7 +297,8 @@ void Recorder::AddPins(const std::map<std::string, std::string>& pins, WallTime 
 // `digests` has the new digest of each service whose restart changed its image, by service name.
 void Recorder::RecordNewDigests(const std::map<std::string, std::string>& digests, WallTime now) {
   if (digests.empty()) return;
-  // The services no longer run this release, although their specifications are the same.
+  // Clear the versions: these services now run other images than this release, although their
+  // specifications are the same.
   for (const auto& [name, digest] : digests) newest_.mutable_services()->at(name).clear_version();
   unsaved_ = true;
   if (!has_rollout_ && !awaits_writes())
@@ -364,14 +366,16 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
     }
     const bool fails = state == State::kFailing || state == State::kPaused;
     if (fails) failing_.insert(name);
-    // A deployment that changes nothing reuses this release, and must not warn of a past failure.
+    // Forget the earlier failure once the service runs. A deployment that changes nothing reuses
+    // this release, and must not warn of a past failure.
     if (recorded.was_failing() && state >= State::kRunning &&
         newest_.state() == Release::CONVERGED) {
       recorded.clear_was_failing();
       unsaved_ = true;
     }
     const bool job = task_counts::IsJob(service->spec());
-    // How a job's run ended says nothing about a release that did not run it.
+    // Skip a job that this release did not run: the outcome of its last run says nothing about this
+    // release.
     if (ignored.contains(name) || recorded.was_failing() || (job && !recorded.changed()) ||
         jobs::RunsOnlyOnSchedule(service->spec()))
       continue;

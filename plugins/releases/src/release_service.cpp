@@ -16,7 +16,7 @@
 namespace swarm::releases {
 namespace {
 
-// A release is written as a whole, so the writes of its services are gathered for this long.
+// Changes of services are gathered for this long, because each save writes the whole release.
 constexpr Duration kAssessmentDelay = std::chrono::milliseconds(500);
 
 Status CheckBegin(const api::BeginReleaseRequest& request) {

@@ -66,7 +66,8 @@ pb::Placement LoadedImages::LimitOf(const pb::TaskSpec& task) const {
     for (const std::string& machine : MachinesFor(platform))
       limit.add_platforms()->set_architecture(machine);
   }
-  // An image's only architecture may be mislabelled or emulated, so leave the decision to the node.
+  // If the image has a single architecture and no suitable node has it, set no limit and let the
+  // node decide. The image may be mislabelled, or the node may emulate the architecture.
   if (found->second.platforms.size() == 1 &&
       !AllowsNodeWith(task.placement(), limit, *context_.Read()))
     return {};

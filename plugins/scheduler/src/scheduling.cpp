@@ -132,7 +132,7 @@ void Scheduler::ReportShutDown(const View& view) {
   for (const std::string& id : std::exchange(shut_down_, {})) {
     TaskPtr task = view.GetTask(id);
     if (!task || task->status.state != pb::PENDING) continue;
-    // The task was shut down before it had a node, so only the scheduler can report that.
+    // The task was shut down before it had a node, so no agent will report its new state.
     decisions_.push_back({.kind = Decision::Kind::kShutDown, .task = std::move(task)});
   }
 }
@@ -278,7 +278,8 @@ bool Scheduler::Explain(Group& group, std::size_t most) {
     const auto task = group.tasks.find(group.unexplained.back());
     if (task == group.tasks.end()) continue;
     ExplainTask(task->second, text);
-    // If the reason returns to the earlier text, this task must be given that text again.
+    // Note if this task got another text than the group's. Then all tasks must be explained again,
+    // even if the reason returns to the group's text.
     group.mixed = group.mixed || text != group.explanation;
     --most;
   }
@@ -309,7 +310,8 @@ void Scheduler::ExplainTask(const TaskPtr& task, const std::string& text) {
 }
 
 void Scheduler::Write() {
-  // Take the unused volumes only now, when the tasks placed in this round count as their users.
+  // Collect the unused volumes only now, so that the tasks placed in this round already count as
+  // users.
   const std::set<std::string> unused = volumes_.TakeUnused();
   if (decisions_.empty() && unused.empty()) return Arm();
   writing_ = true;
@@ -338,7 +340,7 @@ void Scheduler::Written(std::vector<Decision>& decisions,
     // An explanation that no longer needed writing is not a failure.
     if (status.ok() && (decision.written || !assign)) continue;
     const TaskPtr current = view->GetTask(decision.task->id);
-    // The task was written by a batch that failed only later.
+    // The batch has written this task, and has failed only afterwards.
     if (current && current->status.state >= pb::ASSIGNED) continue;
     if (assign) {
       if (const auto undone = assigning_.extract(decision.task->id))

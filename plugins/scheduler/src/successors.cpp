@@ -9,8 +9,8 @@
 namespace swarm::scheduler {
 namespace {
 
-// Returns the task's predecessor, or null. Only a held task (desired state READY) gets one, because
-// no other task can be kept from starting beside its predecessor.
+// Returns the task's predecessor, or null. Always returns null unless the task is held (desired
+// state READY), because no other task can be kept from starting beside its predecessor.
 TaskPtr RunningPredecessor(const Task& task, const View& view) {
   if (task.desired_state != pb::READY) return nullptr;
   return slots::PredecessorOf(task, view);
@@ -99,7 +99,8 @@ void Scheduler::PlaceSuccessors(const View& view, const News& news, std::string_
       successor.tried = false;
       continue;
     }
-    // A cluster volume may be able to move to any node that has changed.
+    // With a cluster volume, retry after a change of any node, because the volume may now be able
+    // to move there.
     const bool moves = !changed.empty() && !group->stuck->pipeline.cluster_mounts().empty();
     if (!successor.tried || all || moves || changed.contains(successor.old_node_id)) {
       successor.tried = PlaceSuccessor(successor.task, *group, view, message);

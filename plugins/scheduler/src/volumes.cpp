@@ -216,7 +216,8 @@ std::optional<std::vector<pb::VolumeAttachment>> VolumeTable::Choose(
   if (!writable_) return std::nullopt;
   Limits limits = within_limits ? LimitsOf(node) : Limits();
   std::vector<pb::VolumeAttachment> out;
-  // The volumes chosen so far, and whether they are written. They count as used for later mounts.
+  // The volumes chosen so far, each with whether its mount is writable. They count as used for
+  // later mounts.
   std::vector<std::pair<Entry*, bool>> taken;
   for (const pb::Mount* mount : mounts) {
     std::string id;

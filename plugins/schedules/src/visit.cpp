@@ -76,7 +76,8 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
     record.last_run = now_seconds;
     auto changed = std::make_shared<pb::Service>(*service);
     Run(changed.get(), now);
-    // Nobody watches a scheduled restart, so it must not upgrade the service.
+    // Keep the image that the service runs. Nobody watches a scheduled restart, so it must not
+    // upgrade the service.
     if (!IsJob(service->spec()))
       SWARM_RETURN_IF_ERROR(services::KeepPinnedImage(tx, *service, *changed));
     SWARM_RETURN_IF_ERROR(tx.Update(std::move(changed)));

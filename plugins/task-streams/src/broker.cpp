@@ -107,8 +107,8 @@ Status Broker::CheckManagerLimit(const Holder& holder) const {
               "\nclose some, use another manager, or raise max_streams of the plugin task-streams"};
 }
 
-// All of a node's streams pass through the manager on which it listens, so that manager counts
-// them.
+// Only the manager on which the node listens checks this limit, because all of the node's streams
+// pass through that manager.
 Status Broker::CheckNodeLimit(const Holder& holder) const {
   if (!holder.limited || !orders_->IsListening(holder.node_id)) return Status::Ok();
   Counts counts;
@@ -139,7 +139,8 @@ void Broker::OnAttach(ServerStreamPtr stream) {
   });
 }
 
-// A relay counts towards max_streams only at the manager of its client.
+// Does not check max_streams, because a relayed stream counts towards that limit only at its
+// client's manager.
 void Broker::OnRelay(ServerStreamPtr stream) {
   ReadFirst(std::move(stream), [this](const ServerStreamPtr& open, const Payload& first) -> Status {
     SWARM_ASSIGN_OR_RETURN(const auto frame, first.As<task_link::Frame>());
@@ -154,7 +155,8 @@ void Broker::OnRelay(ServerStreamPtr stream) {
   });
 }
 
-// Uses dedicated connections, so that copying files delays neither consensus nor forwarded calls.
+// Returns the other managers, each with a channel. The channels have their own connections, so that
+// copying files delays neither consensus nor forwarded calls.
 std::vector<OtherManager> Broker::OtherManagers() {
   auto earlier = std::exchange(channels_, {});
   std::vector<OtherManager> others;

@@ -55,7 +55,7 @@ class Broker : public std::enable_shared_from_this<Broker> {
   void ReadFirst(ServerStreamPtr stream,
                  Function<Status(const ServerStreamPtr&, const Payload&)> then);
   Status StartClient(const ServerStreamPtr& stream, const Payload& first, Request::StartCase kind);
-  // Makes a call that stays in `calls` until it ends or its caller goes.
+  // Creates a call, which stays in `calls` until it ends or its caller disconnects.
   template <class Kind, class... Arguments>
   std::shared_ptr<Kind> Add(Calls* calls, const ServerStreamPtr& stream, const Holder& holder,
                             Arguments... arguments);

@@ -39,7 +39,8 @@ class Collector : public std::enable_shared_from_this<Collector> {
   struct Reporter {
     ServerStreamPtr stream;
     std::uint64_t serial = 0;
-    SteadyTime accepted_from = SteadyTime::min();  // earlier reports are dropped unread
+    // A rate limit: reports that arrive before this time are dropped unread.
+    SteadyTime accepted_from = SteadyTime::min();
   };
 
   void FollowStore();

@@ -162,8 +162,8 @@ void Reports::Take(const View& view, const std::string& node_id, const api::Usag
     sum.Add(task.figures);
     task.service_sum->Add(task.figures);
   }
-  // Drop the old report last: DropNode erases sums without parts, and `tasks` points to some of
-  // them.
+  // Drop the old report last. DropNode erases a service's sum once it has no parts, and the new
+  // `tasks` may point to that sum.
   DropNode(node_id);
   nodes_[node_id] = {now, wall_now,       Plausible(report.machine()), std::move(tasks),
                      sum, DiskOf(report), KnownConditionsOf(report)};

@@ -14,7 +14,7 @@ using Publish = pb::VolumePublishStatus;
 template <class Match>
 bool AnyTask(const Reader& reader, const std::string& volume_id, Match match) {
   bool found = false;
-  // Tasks always have this index.
+  // The query cannot fail, because the task table always has this index.
   (void)reader.FindTasks(By::VolumeAttachment(volume_id), [&](const TaskPtr& task) {
     found = match(*task);
     return !found;

@@ -41,8 +41,9 @@ bool MayUnblockVolumes(const pb::Node& before, const pb::Node& after) {
                      [](const auto& a, const auto& b) { return MessageDifferencer::Equals(a, b); });
 }
 
-// A CSI plugin that attaches nothing need not answer NodeGetInfo, so a Docker Engine may list it
-// only among the engine's plugins, and not in `csi_info`.
+// Returns whether the node has the CSI plugin. A plugin that attaches nothing need not answer
+// NodeGetInfo, so a Docker Engine may list it only among the engine's plugins, and not in
+// `csi_info`.
 bool HasNodePlugin(const Reader& reader, const std::string& node_id, const std::string& driver) {
   const auto node = reader.Get<pb::Node>(node_id);
   if (!node) return false;
@@ -163,8 +164,8 @@ void VolumeManager::Continue(const RunPtr& run) {
     return Write(run, step,
                  [id = run->volume_id](Transaction& tx) { return WriteAdvance(tx, id); });
   }
-  // A Docker Engine lets a secret be removed while a volume names it. The volume can then not be
-  // used any more, but many plugins detach and delete without secrets.
+  // A Docker Engine lets a secret be removed while a volume names it. Then refuse to begin using
+  // the volume, but still try to detach and delete it, which many plugins do without secrets.
   const Status secrets = ReadSecrets(*view, *run->volume, &run->secrets);
   const bool begins_use = step.action == Action::kAttach ||
                           (step.action == Action::kCreate && !run->volume->pending_delete());
@@ -293,8 +294,9 @@ void VolumeManager::Detach(const RunPtr& run, const Controller& controller,
   std::string csi_node_id = StoredNodeId(*run->volume, node_id);
   // Fall back to the node's report, because a Docker Engine as leader stores no ID.
   if (csi_node_id.empty()) csi_node_id = ReportedNodeId(*context_.Read(), *run->volume, node_id);
-  // Without an ID, nothing was attached. A call without an ID would mean all nodes. Many plugins
-  // refuse that, and it would take the volume from a node that is down but may still write.
+  // Without an ID, nothing was attached, so skip the call. It would detach the volume from all
+  // nodes. Many plugins refuse such a call, and the others would take the volume from a node that
+  // is down but may still write.
   if (csi_node_id.empty() || SharesNodeId(*run->volume, node_id, csi_node_id)) return detached({});
   volumes::Detach(controller, *run->volume, csi_node_id, std::move(run->secrets),
                   context_.Bind(detached));

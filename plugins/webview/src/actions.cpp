@@ -117,7 +117,8 @@ void RunAction(const std::shared_ptr<Channel>& channel, const access::Caller& ca
         actor, id,
         [seen = json.value("specVersion", Json())](const pb::Service& service,
                                                    pb::UpdateServiceRequest& update) -> Status {
-          // Otherwise the rollback would undo a different change than the page showed.
+          // Refuse if the service has changed since the page showed it, because the rollback would
+          // undo a different change.
           if (!seen.is_null() && seen != service.spec_version().index()) {
             return {
                 Code::kAborted,

@@ -75,8 +75,9 @@ PageServer::PageServer(InstanceContext& context)
 
 void PageServer::Start(Function<void(Status)> done) noexcept {
   Status listening = Listen();
-  // With configuration version 1, only a manager fails (in Webview::Attach), so that workers can
-  // share its configuration file without having its TLS key.
+  // With configuration version 1, a failure to listen is an error only on a manager (see
+  // Webview::Attach). So workers can share a manager's configuration file without having its TLS
+  // key.
   if (listening.ok() || is_version2_or_later_) return done(std::move(listening));
   context_.logger().Warn("the web view cannot listen", {{"error", listening.message()}});
   done(Status::Ok());

@@ -71,7 +71,7 @@ Json UsageToJson(const api::GetUsageResponse& response) {
   Json items = Json::object();
   for (const api::ServiceUsage& service : response.services()) {
     const std::uint32_t tasks = service.measured_tasks();
-    // A row of zeros says nothing about a service without tasks.
+    // Skip a service without measured tasks, because its figures would be meaningless zeros.
     if (tasks == 0) continue;
     items[service.service_id()] =
         UsageItem(service.usage(), service.cpu_limit() * tasks,

@@ -31,7 +31,8 @@ Result<std::string> ReadToken(InstanceContext& context) {
     SWARM_RETURN_IF_ERROR(WriteFileAtomically(files, path, *text + "\n", 0600));
   }
   if (!text.ok()) return text.status().WithContext("token_file");
-  // Editors on Windows add a byte order mark, and in UTF-16 a zero byte to each character.
+  // Remove what editors on Windows add: a byte order mark, and in UTF-16 a zero byte for each
+  // character.
   for (const std::string_view mark : {"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"}) {
     if (text->starts_with(mark)) text->erase(0, mark.size());
   }

@@ -131,7 +131,8 @@ void UntypedManagerStream::Ping(Duration timeout) {
            }));
 }
 
-// A fixed channel is not pinged, because the channel's owner monitors the connection.
+// Schedules the next ping. A channel that was passed to Attach is not pinged, because the channel's
+// owner monitors the connection.
 void UntypedManagerStream::PingLater() {
   if (managers_) attempt_->ping = loop_.After(kPingInterval, [this] { Ping(kPingTimeout); });
 }

@@ -195,7 +195,8 @@ Status UntypedRecords::Register(Transaction& tx) const {
 }
 
 CheckFn UntypedRecords::CheckOf(const Message& prototype) const {
-  // Records may be many and large, so each version is parsed once.
+  // Remember the version of each readable record, so that it is parsed only once. Records may be
+  // many and large.
   using Versions = std::map<std::string, std::uint64_t>;
   return [records = *this, &prototype, readable = Versions()](const View& view, WallTime,
                                                               std::vector<Problem>* out) mutable {

@@ -69,8 +69,8 @@ Result<Credentials> GrantOfVariable() {
 
 std::string DefaultCredentials() {
   const std::string folder = EnvironmentVariable("SWARM_CREDENTIALS");
-  // Hide the grant's text, because the help prints this default. CheckIsNoGrantText needs only the
-  // prefix.
+  // If the user has put a grant's text into this variable, return only its prefix, because the help
+  // prints this default. The prefix is enough for CheckIsNoGrantText to refuse the value later.
   if (!CheckIsNoGrantText(folder).ok()) return std::string(kGrantPrefix) + "...";
   return folder.empty() && !TakenGrantText().empty() ? std::string(kGrantInVariable) : folder;
 }

@@ -136,7 +136,8 @@ Environment WithCredentials(const Environment& environment, const std::string& f
     if (!IsRemoteAddress(socket)) {
       if (folder.empty()) return environment.connect(socket);
       if (const auto text = MissingSchemeText(socket)) return Bad(*text);
-      // A user who names a grant does not expect to act with the socket's full rights.
+      // Refuse, because a user who names a grant does not expect to act with the local socket's
+      // full rights.
       return Bad(
           "a grant needs a manager's network address, but " + socket +
           " is a local socket\nhint: add -s tcp://HOST:4242 or set SWARM_SOCKET. To use the "
@@ -185,8 +186,8 @@ std::optional<std::string> RemoteErrorText(const Status& status, const std::stri
            " does not support grants, because it is a Docker Engine or an older swarmd\nhint: "
            "connect to another manager";
   }
-  // A manager's TCP port does not serve these commands, so they mistake the manager for an older
-  // node.
+  // A manager's TCP port does not serve the methods of some commands. Reword their error, which
+  // would claim that the node is too old.
   if (status.code() == Code::kFailedPrecondition && cause == Cause::kUnknownMethod) {
     return "this command works only on the node's own socket, not through " + socket +
            "\nhint: log in to the node, and run the command there";
