@@ -32,8 +32,8 @@ bool AnswersPing(int fd, const sockaddr_un& address) {
   return line.starts_with("HTTP/1.") && line.ends_with(" 200");
 }
 
-// A snap has a root folder of its own, so such an engine cannot mount swarmd's helper programs into
-// containers.
+// Returns whether the engine behind the socket `fd` is installed as a snap. A snap has a root
+// folder of its own, so such an engine cannot mount swarmd's helper programs into containers.
 bool IsSnap(int fd) {
   ucred peer{};
   socklen_t size = sizeof peer;

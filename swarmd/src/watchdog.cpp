@@ -59,8 +59,8 @@ Watchdog::Suspect Watchdog::FindSuspect() const {
     return {longest.plugin != nullptr ? longest.plugin : "core", "in its loop " + longest.name,
             longest.done, false};
   }
-  // A plugin's start or stop may take long, for example while consensus reads a long log. So it is
-  // reported, but ends the process only during a shutdown.
+  // A plugin's start or stop may take long, for example while consensus reads a long log. So the
+  // watchdog reports a slow start or stop, but ends the process for it only during a shutdown.
   const containment::PluginStep step = containment::PresentStep();
   return {step.plugin != nullptr ? step.plugin : "", "while it starts or stops", step.number, true};
 }

@@ -19,7 +19,8 @@ namespace {
 using dockerapi::test::ApiRig;
 using dockerapi::test::Response;
 
-// Creates a new rig now and then, because fake engines remember every request and connection.
+// Resets and returns the shared rig. After 1000 uses it creates a new rig, because fake engines
+// remember every request and connection.
 ApiRig& ResetRig() {
   static std::unique_ptr<ApiRig> rig;
   static unsigned uses = 0;
@@ -89,7 +90,8 @@ std::string WithBody(const std::string& line, const std::string& body) {
   return line + "\n" + body;
 }
 
-// Uses a new client, which first asks for the engine's version.
+// Reads a container's log frames from the engine at `address`. It uses a new client, which first
+// asks for the engine's version.
 void ReadFrames(const std::string& address) {
   const auto runtime = MakeRuntime({.threads = 1});
   const auto reactor = engine::Reactor::Make(*runtime).value();

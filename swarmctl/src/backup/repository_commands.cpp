@@ -42,7 +42,8 @@ Result<std::string> ReadRepositoryFile(Invocation& run, const std::string& path)
 
 std::string StorageVariable(const std::string& name) { return Trim(EnvironmentVariable(name)); }
 
-// restic before release 0.16 takes the login of its server only as a part of the address.
+// Inserts the login from the RESTIC_REST_* variables into a "rest:" address that has no login.
+// restic before release 0.16 accepts the login only as a part of the address.
 std::string WithRestLogin(std::string address) {
   const auto encoded = [](const std::string& text) {
     std::string out;

@@ -114,9 +114,9 @@ Status RunBuilder(Invocation& run, const Program& command) {
   return FinishProgram(run, command, child);
 }
 
-// buildah's cache misses changes to mounted files. The Dockerfile of a remote context cannot be
-// read here, so scan the builder's output, and build again without the cache if it was used after a
-// mount.
+// Builds from a remote context. buildah's cache overlooks changes to mounted files, and a remote
+// Dockerfile cannot be adapted to prevent that. So this function scans the builder's output. If the
+// cache was used after a step with --mount, it builds again without the cache.
 Status BuildRemoteContext(Invocation& run, Program command) {
   const base::Fd steps = base::MemoryFile();
   SWARM_ASSIGN_OR_RETURN(const pid_t child, StartProgram(run, command, steps.get(), STDERR_FILENO));

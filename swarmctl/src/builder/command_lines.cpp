@@ -19,7 +19,8 @@ bool IsOnLoopback(const std::string& image) {
 
 Program BuildCommandStart(Builder builder) {
   if (builder == Builder::kDocker) return {{"docker", "build"}};
-  // An attestation contains the build time, so unchanged sources would get a new digest.
+  // Turn attestations off. They contain the build time, so unchanged sources would get a new
+  // digest.
   if (builder == Builder::kBuildx) {
     return {{"docker", "buildx", "build", "--load"}, {"BUILDX_NO_DEFAULT_ATTESTATIONS=1"}};
   }

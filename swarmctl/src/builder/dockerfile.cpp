@@ -193,7 +193,7 @@ AdaptedDockerfile AdaptToBuildah(const std::string& text, const convert::Build& 
       // Without this label, the cache reuses another platform's steps if the base is the same.
       absl::StrAppend(&out.text, "\nLABEL swarmd.platform=", foreign_platform, "\n");
     } else if (is_empty_stage && !build.labels.empty()) {
-      // With --label, a stage without steps would yield a new image on every build.
+      // Give the empty stage a step. Otherwise a build with --label yields a new image every time.
       out.text += "\nLABEL swarmd.stage=empty\n";
     }
   }

@@ -17,8 +17,8 @@ struct AdaptedDockerfile {
   std::string base;
 };
 
-// `foreign_platform` is empty if the build is for this machine. The function reads the timestamps
-// of mounted files.
+// Adapts the Dockerfile `text`. `foreign_platform` is the target platform, or empty if the build is
+// for this machine. The function reads the timestamps of mounted files.
 AdaptedDockerfile AdaptToBuildah(const std::string& text, const convert::Build& build,
                                  const std::string& foreign_platform);
 

@@ -375,7 +375,8 @@ class StackImages::Impl {
                                service.build->pull_policy != "never" && ResolveMode() != "never" &&
                                LoadedDigest(service.name).empty();
     if (!service.pushed && !may_be_pulled) return Status::Ok();
-    // Without a login, a private image looks like a missing image.
+    // Ask with the user's login, because without it a private image would look like a missing
+    // image.
     const Result<std::string> own = logins_.Find(service.name);
     if (!own.ok()) run_.Warn(OneLine(own.status().message()));
     if (own.ok() && !own->empty()) login = *own;
@@ -408,8 +409,9 @@ class StackImages::Impl {
   }
   bool PinsTags() { return ClusterImages().ok() && ClusterImages()->pins_tags(); }
 
-  // A registry's image that swarmctl did not build is preferred to a build, and is never
-  // overwritten by a push.
+  // Decides from the registry's answer whether the service's image is built or pulled. If the
+  // registry has an image of that name that swarmctl did not build, that image is pulled, unless a
+  // build is forced or the service keeps running builds. A push never overwrites such an image.
   Status ChooseBuildOrPull(ServiceImage& service) {
     if (!service.query) return Status::Ok();
     const Result<RegistryImage>& answer = answers_.at(*service.query);
@@ -481,7 +483,7 @@ class StackImages::Impl {
       if (&user == &service || user.provider == &service)
         service.platforms.merge(PlatformsToBuild(listed, user.spec->task().placement(), *nodes_));
     }
-    // No node fits the placement now, but nodes may get the required labels later.
+    // If no node fits the placement, ignore the placement: nodes may get the required labels later.
     if (service.platforms.empty()) service.platforms = PlatformsToBuild(listed, {}, *nodes_);
     if (service.platforms.empty()) service.platforms = {listed.empty() ? "" : listed.front()};
     if (service.platforms.size() < listed.size())
@@ -560,7 +562,8 @@ class StackImages::Impl {
         service, {built.status().code(), "building " + service.name + " failed: " + why});
   }
 
-  // Services with the same build and name share the image, also with no_cache.
+  // Builds the image, or returns the result of an identical earlier build in this run. So services
+  // with the same build and name share one image, even with no_cache.
   Result<BuiltImage> BuildOnce(const ServiceImage& service, const std::string& platform,
                                bool no_cache = false) {
     convert::Build build = service.prepared;

@@ -26,7 +26,8 @@ struct ListChange {
 // Returns the values of --NAME-add and --NAME-rm.
 ListChange ChangeOf(const Flags& flags, const std::string& name);
 
-// Removes, then adds. InvalidArgument if something to remove is not there.
+// Applies `change` to `pairs`: first the removals, then the additions. Returns InvalidArgument if a
+// key to remove is missing.
 Status ChangePairs(const ListChange& change,
                    google::protobuf::Map<std::string, std::string>* pairs);
 // Like ChangePairs, for a list. If `end_of_name` is set, an entry is identified by its text before

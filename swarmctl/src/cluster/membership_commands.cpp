@@ -33,7 +33,8 @@ constexpr Duration kStartTimeout = std::chrono::seconds(3);
 constexpr Duration kRestartTimeout = std::chrono::seconds(60);
 constexpr Duration kPollInterval = std::chrono::milliseconds(20);
 
-// Opens a new connection for each call. A reused channel would wait a second before it reconnects.
+// Calls a method of the node's RPC service Membership. Each call opens a new connection, because a
+// reused channel would wait a second before it reconnects.
 template <class Response = State>
 Result<Response> CallNode(Invocation& run, const std::string& method, Payload request) {
   SWARM_ASSIGN_OR_RETURN(const auto channel, run.environment.connect(run.flags.String("socket")));
@@ -340,7 +341,7 @@ Status Leave(Invocation& run) {
                "need it\n";
   }
   WarnOfDataAfterLeave(run, data);
-  // A locked manager runs no agent.
+  // A locked manager runs no agent, so nothing has stopped its tasks.
   if (before.state() == State::LOCKED) {
     run.err +=
         "Warning: this manager was locked, so it could not stop its tasks. They may still be "

@@ -18,7 +18,7 @@ class Files {
   Files(const Sources& sources, Context* context) : sources_(sources), context_(context) {}
 
   bool Exists(const std::string& path);
-  // A file without content has no document.
+  // Parses the YAML documents of a file. A file without content yields an empty list.
   Result<std::vector<Node>> ReadDocuments(const std::string& path, const Place& place);
   Status ReadVariables(const std::string& path, const Place& place, variables::EnvFormat format,
                        const variables::Lookup& outside, variables::Variables* variables);

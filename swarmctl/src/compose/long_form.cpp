@@ -42,8 +42,8 @@ Status CheckName(const Entry& entry, const Schema& schema, const std::string& wh
                                   "\"");
 }
 
-// An unset variable leaves an empty text. Where a number or a word is expected, that counts as no
-// value.
+// Returns whether the key has no value. That is the case for null, and also for an empty text where
+// a number or a word is expected, because an unset variable leaves an empty text.
 bool CountsAsAbsent(const Node& node, const Key& key) {
   if (node.kind != Kind::kScalar || !node.scalar.empty()) return node.kind == Kind::kNull;
   return key.shape == Shape::kWord || key.shape == Shape::kCpus || key.shape == Shape::kMode ||

@@ -91,7 +91,8 @@ class ProjectReader {
   }
 
  private:
-  // Does not make the path absolute, so that messages name the file as the user did.
+  // Resolves `path` against Sources::folder, if that is set. Otherwise a relative path stays
+  // relative, so that messages name the file as the user did.
   std::string Located(const std::string& path) const {
     return path.empty() || sources_.folder.empty() ? path : JoinPath(sources_.folder, path);
   }
@@ -124,7 +125,8 @@ class ProjectReader {
     return paths;
   }
 
-  // Runs before the files are read in full, because they may use the project name as a variable.
+  // Sets the project's name. This runs before the files are read in full, because the files may use
+  // the name as a variable.
   Status ChooseName(const std::vector<Node>& documents, Project* project) {
     std::string& name = project->name;
     name = sources_.name;
@@ -166,7 +168,8 @@ class ProjectReader {
     return active;
   }
 
-  // Removes duplicates, which arise from anchors, port ranges and files that are included twice.
+  // Returns the project's warnings without duplicates, which arise from anchors, port ranges and
+  // files that are included twice.
   std::vector<std::string> Warnings() const {
     std::vector<std::string> out;
     out.reserve(context_.expansion.unset.size());

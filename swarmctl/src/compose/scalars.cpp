@@ -16,7 +16,8 @@ std::optional<Number> FromChars(std::string_view text, Base... base) {
   return error == std::errc() && rest == end ? std::optional(value) : std::nullopt;
 }
 
-// `digits` is in lower case, without a sign and without underscores.
+// Parses an integer whose prefix (0x, 0o, 0b or 0) selects its base. `digits` must be in lower
+// case, without a sign and without underscores.
 std::optional<std::uint64_t> ParseWithPrefix(std::string_view digits) {
   if (digits.starts_with("0x")) return FromChars<std::uint64_t>(digits.substr(2), 16);
   if (digits.starts_with("0o")) return FromChars<std::uint64_t>(digits.substr(2), 8);

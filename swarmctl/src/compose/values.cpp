@@ -12,7 +12,8 @@
 namespace swarm::ctl::compose {
 namespace {
 
-// Only a number without quotes may be octal or hexadecimal.
+// Returns the scalar's text, with an unquoted octal or hexadecimal number converted to decimal. A
+// quoted scalar is returned unchanged.
 std::string DecimalText(const Node& node) {
   return node.quoted ? node.scalar : ResolvePlain(node.scalar).value_or(node.scalar);
 }
@@ -75,7 +76,8 @@ Status CheckSize(Node* node, const Key& key, const std::string& what) {
   return WrongShape(*node, what, "a size such as 512m or 1.5g");
 }
 
-// The parsers of flags put advice on a second line, but an error about a file has one line.
+// Turns the error of a flag parser into an error at the node's position in its file. Flag parsers
+// put advice on a second line, so the lines are joined.
 Status AsFileError(const Status& status, const Node& node, const std::string& what) {
   if (status.ok()) return status;
   return ErrorAt(node.place, what + ": " + base::Join(base::Split(status.message(), '\n'), "; "));

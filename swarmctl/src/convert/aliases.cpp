@@ -53,7 +53,8 @@ Status AddLink(Conversion& all, const Fields& link, ServiceDraft& service, Draft
   bool added = false;
   for (auto& use : *linked->second.task().mutable_networks()) {
     if (!owners[{use.target(), ToLower(service.key)}].contains(service.key)) continue;
-    // Under Compose only the linking container knows the name. Here the whole network does.
+    // Under Compose only the linking container knows the link's name. Here the name is an alias
+    // that the whole network sees, so it must not name another service already.
     std::set<std::string>& named = owners[{use.target(), ToLower(name)}];
     if (!named.empty() && !named.contains(key)) {
       return link.Error(absl::StrCat(path, ": ", name, " already names the service ",

@@ -199,8 +199,9 @@ Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
   } else if (const Fields restart = service.fields["restart"]; !restart.text().empty()) {
     SWARM_RETURN_IF_ERROR(ConvertRestart(restart, service.task().mutable_restart()));
   }
-  // Under Compose a service may exit for good, so label the services that might. A service with
-  // `deploy` is written for a swarm, where a task that exits counts as missing.
+  // Under Compose a service may exit for good, so give kMayCompleteLabel to the services that might
+  // do so. Skip a service with `deploy`: it is written for a swarm, where a task that exits counts
+  // as missing.
   const bool always =
       spec.task().has_restart() && spec.task().restart().condition() == pb::RestartPolicy::ANY;
   const bool is_server =

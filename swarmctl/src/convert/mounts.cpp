@@ -12,7 +12,8 @@ namespace swarm::ctl::convert {
 namespace {
 
 Status ConvertBindOptions(const Fields& bind, pb::Mount* out) {
-  // The short form has an empty map, for which Docker's client writes no options.
+  // The short form of a bind mount yields an empty `bind`. Like Docker's client, write no bind
+  // options for it.
   if (!bind["propagation"] && !bind["create_host_path"].flag() && !bind["recursive"]) {
     return Status::Ok();
   }

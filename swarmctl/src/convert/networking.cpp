@@ -98,7 +98,8 @@ Status ConvertNetworking(Conversion& all, ServiceDraft& service) {
     const std::string why =
         ": tasks cannot share their network interfaces; run both programs in one service, or put "
         "both services on one network";
-    // Such a service often must reach the internet only through the other service's VPN.
+    // Refuse rather than ignore the key: it often serves to send all of a service's traffic through
+    // the other service's VPN.
     if (all.stack.follows_compose) return mode.Error(service.Path("network_mode") + why);
     all.Warn(mode, service.Path("network_mode") +
                        " has no effect, and is refused with version 3 of the defaults" + why);

@@ -67,8 +67,8 @@ Result<std::string> ContentOf(const Conversion& all, const std::string& path,
   return out;
 }
 
-// `for_builds` has the keys of the build secrets. They stay on this machine unless a service uses
-// them too.
+// Reads the contents of the secrets or of the configs, as `kind` says. `for_builds` has the keys of
+// the build secrets, which stay on this machine unless a service uses them too.
 Status ReadContentsOf(Conversion& all, const std::string& kind,
                       const std::set<std::string>& for_builds,
                       std::map<std::string, StackFile>* files) {

@@ -14,8 +14,8 @@ namespace {
 
 using privileges::AddressedPort;
 
-// A range such as 1-65535 stands for many ports, and each takes memory before a manager can refuse
-// it.
+// The most ports that one command converts. A range such as 1-65535 expands to single ports, which
+// would fill swarmctl's memory before a manager could refuse them.
 constexpr std::size_t kMaxPorts = 100'000;
 
 // Converts a port, except for its published number.

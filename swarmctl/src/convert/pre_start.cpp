@@ -59,8 +59,9 @@ void Inherit(const StackService& service, ServiceDraft& step) {
   for (auto& use : *step.task().mutable_networks()) use.clear_aliases();
 }
 
-// A step runs in its own container, while the tasks of the previous release are still running. So a
-// step cannot see the service's anonymous volumes, and is a second writer of its other mounts.
+// Warns of the service's anonymous volumes, which a step cannot see from its own container. Fails
+// if the service has swarm.volumes=exclusive and a writable mount: a step runs while the tasks of
+// the previous release still run, so it would be a second writer.
 Status CheckMounts(Conversion& all, ServiceDraft& service) {
   const Fields steps = service.fields["pre_start"];
   const bool exclusive =

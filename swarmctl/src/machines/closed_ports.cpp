@@ -41,8 +41,8 @@ PathEnd OverlayEndOf(const pb::Node& node) {
 
 class FirewallRules {
  public:
-  // A node cannot tell in which direction its packets are lost, so this opens both directions.
-  // `ports` have the form "udp/4789".
+  // Adds rules that open `ports` in both directions, because a node cannot tell in which direction
+  // its packets are lost. `ports` have the form "udp/4789".
   void Open(const PathEnd& one, const PathEnd& other, const std::vector<std::string>& ports) {
     for (const std::string& port : ports) {
       OpenAt(one, other, port);
@@ -50,7 +50,7 @@ class FirewallRules {
     }
   }
 
-  // Empty if there are no rules.
+  // Returns the ufw or firewalld commands that add the rules, or "" if there are no rules.
   std::string Text(bool firewalld) const {
     std::string text;
     for (const auto& [rule, ports] : ports_) {
@@ -88,8 +88,8 @@ class FirewallRules {
   std::map<std::tuple<std::string, std::string, std::string>, std::set<std::string>> ports_;
 };
 
-// Returns the gossip ports and the VXLAN port. Nodes test VXLAN only once gossip works, so without
-// it in this list the user would have to open ports twice.
+// Returns the gossip ports and the VXLAN port. Nodes test VXLAN only once gossip works. If the
+// suggested rules left out the VXLAN port, the user would have to change the firewall twice.
 std::vector<std::string> OverlayPorts(Client& client) {
   const auto cluster = TheCluster(client);
   const std::uint32_t port = cluster.ok() ? cluster->vxlanudpport() : 0;

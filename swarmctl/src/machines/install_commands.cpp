@@ -108,7 +108,7 @@ Status CreateClusterOn(Invocation& run, const RemoteMachine& machine, const std:
   return WriteContexts(run.environment, contexts);
 }
 
-// The node also checks the name, but only after the installation.
+// Checks --name early. The node checks the name too, but only after the installation.
 Status CheckNameFlag(Invocation& run) {
   if (!run.flags.Given("name") || base::IsNodeName(run.flags.String("name"))) return {};
   return run.Misused(base::kNodeNameRule);

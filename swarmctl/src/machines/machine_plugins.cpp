@@ -44,7 +44,8 @@ std::vector<std::string> PluginsMeantBy(const std::string& use, const std::strin
   const std::string prefixed = use.starts_with(section + "-") ? use : section + "-" + use;
   if (section == "executor" || section == "network") return {prefixed};
   if (section != "consensus") return {use};
-  // The prefix is optional here. Until the node runs the plugin, the entry can mean either name.
+  // The prefix "consensus-" is optional. Until the node runs the plugin, the entry can mean the
+  // name with or without the prefix.
   for (const std::string& name : {prefixed, use}) {
     if (known.plugins.contains(name) && known.plugins.at(name).runs) return {name};
   }

@@ -14,8 +14,9 @@ struct Newcomer {
   std::vector<pb::Node> replaces;  // dead nodes with the machine's address or name
 };
 
-// Changes nothing. Refuses a machine that would replace a node that is alive or may return.
-// `reserved` has the names of the machines that the same command adds earlier.
+// Chooses the new node's name and the dead nodes that it replaces, without changing anything.
+// Refuses a machine that would replace a node that is alive or may return. `reserved` has the names
+// of the machines that the same command adds earlier.
 Result<Newcomer> PlanNewcomer(Invocation& run, const RemoteMachine& machine,
                               const std::vector<std::string>& reserved);
 

@@ -22,7 +22,8 @@
 namespace swarm::ctl {
 namespace {
 
-// A descriptor begins with its magic number, its size and the ABI number.
+// Searches a plugin's file for its descriptor, and returns the ABI number. A descriptor begins with
+// its magic number, its size and the ABI number.
 std::optional<std::uint32_t> AbiIn(std::string_view bytes) {
   constexpr std::uint32_t kLargestDescriptor = 1024;
   std::array<std::uint32_t, 3> words{};
@@ -121,7 +122,7 @@ Result<const PluginBuild*> PluginBuilds::Fetch(const RemoteMachine& machine,
 }
 
 Result<std::string> PluginBuilds::FolderOfRelease(const ReleaseFiles& files) {
-  // Among Debian packages, the second is the swarmd package.
+  // For Debian packages, paths[1] is the package swarmd.
   const std::string& path = files.paths[files.packages ? 1 : 0];
   std::string& folder = folders_[path];
   if (!folder.empty()) return folder;

@@ -30,7 +30,7 @@ class PluginBuilds {
 
   // Reads local files. Two files for the same plugin, release and CPU are an error.
   Result<std::vector<const PluginBuild*>> ReadFiles(const std::vector<std::string>& paths);
-  // Returns null if the file is not a plugin.
+  // Reads a build from another machine. Returns null if the file is not a plugin.
   Result<const PluginBuild*> Fetch(const RemoteMachine& machine, const RemoteFile& file);
   // Returns the PluginBuild::folder that a build must have to fit this release.
   Result<std::string> FolderOfRelease(const ReleaseFiles& files);

@@ -33,7 +33,8 @@ NodeStep PluginStep(RemoteMachine& machine, std::string text, const FileChanges&
           [&machine](const std::string& key) { return RestartWithChanges(machine, key); }};
 }
 
-// A node is ready even while an optional plugin keeps failing, so read the node's fault report.
+// Fails if the node reports a fault of the plugin. The node's state would not show that fault,
+// because a node is ready even while an optional plugin keeps failing.
 Status CheckPluginRuns(const RemoteMachine& machine, const pb::Node& node,
                        const std::string& name) {
   const auto& labels = node.description().engine().labels();

@@ -81,7 +81,8 @@ class RemoteMachine {
   RemoteMachine(Invocation& run, std::string address, SshAddress ssh)
       : run_(&run), address_(std::move(address)), ssh_(std::move(ssh)), sharing_(ssh_) {}
 
-  // The login shell reads `command`, so it must be valid in any shell.
+  // Runs `command` on the machine, and returns its output. The user's login shell reads `command`,
+  // so it must be valid in any shell.
   Result<std::string> Ssh(const std::string& command, Program program) const;
   Status BecomeRoot(std::string* password);
   std::string UnixTimeText() const;

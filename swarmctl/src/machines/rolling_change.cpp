@@ -106,7 +106,8 @@ Result<pb::Node> RollingChange::NodeWithId(const std::string& id) const {
   return Status(Code::kFailedPrecondition, "the cluster has no node " + id + " any more");
 }
 
-// The machine's certificate identifies its node, so a wrong address does no harm.
+// Logs in at `address`, and records the machine under the node ID in its certificate. So a wrong
+// address cannot make one node pass for another. Each address is tried only once.
 Status RollingChange::LogIn(const std::string& address) {
   if (const auto tried = logins_.find(address); tried != logins_.end()) return tried->second;
   auto machine = RemoteMachine::Open(run_, address, &password_);
@@ -249,7 +250,8 @@ Status RollingChange::ReadRunningTasks(const std::string& node_id, std::set<std:
   return {};
 }
 
-// The leader may not have noticed the restart yet, so ask the node itself first.
+// Waits until the node reports that it is ready, and then until the leader agrees. The node is
+// asked first, because the leader may not have noticed the restart yet.
 Status RollingChange::AwaitNodeReady(const std::string& id) {
   RemoteMachine& machine = machines_.at(id);
   SWARM_ASSIGN_OR_RETURN(const pb::Node before, NodeWithId(id));
@@ -294,7 +296,8 @@ Status RollingChange::CheckChangedNodes() {
 }
 
 Status RollingChange::ChangeNext() {
-  // Choose from the current order, because the leader may have changed.
+  // Take the first pending node in the current order of `nodes_`. That order may differ from the
+  // plan's, because the leader may have changed.
   const auto next = std::ranges::find_if(
       nodes_, [this](const pb::Node& node) { return pending_.contains(node.id()); });
   const std::string id = next == nodes_.end() ? pending_.begin()->first : next->id();

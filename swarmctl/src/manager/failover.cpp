@@ -88,6 +88,7 @@ class FailoverChannel final : public Channel {
   }
 
  private:
+  // Returns the channel for the next call. After a failure, it first searches for another manager.
   // If no manager answers, the former channel is kept, so the call fails with that channel's error.
   std::shared_ptr<Channel> Current() {
     const std::lock_guard lock(mutex_);

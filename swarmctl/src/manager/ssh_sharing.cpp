@@ -113,7 +113,8 @@ void SshSharing::ChooseOptions(const std::string& configuration) {
   if (persists_) options_.push_back("-oControlPersist=" + persist);
 }
 
-// Skips the user's ssh configuration, because the request would include its port forwardings.
+// -F/dev/null skips the user's ssh configuration. Otherwise ssh would add the port forwardings of
+// that configuration to the request.
 bool SshSharing::Control(const std::vector<std::string>& request) const {
   if (control_path_.empty()) return false;
   std::vector<std::string> words = {"-F/dev/null",

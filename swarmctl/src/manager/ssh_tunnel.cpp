@@ -89,7 +89,8 @@ Result<std::unique_ptr<SshTunnel>> SshTunnel::Open(const SshAddress& address,
   tunnel->socket_.Reset();
   Status status;
   if (tunnel->sharing_.Persists()) status = tunnel->OpenShared(address, options, environment);
-  // The fallback also covers an ssh replacement that accepts the options but shares no connection.
+  // Without a shared connection, open a connection for this command alone. This also covers a
+  // replacement for ssh that accepts the sharing options but ignores them.
   if (status.ok() && !tunnel->socket_) {
     tunnel->Stop();
     status = tunnel->OpenForOneCommand(address, options, environment);

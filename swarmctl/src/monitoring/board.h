@@ -58,7 +58,7 @@ class Board {
   };
 
   Counts counts() const;
-  // Returns "" if the board has all tasks rather than a sample.
+  // Returns a text such as "a sample of 200 of 9000 tasks", or "" if the board has all tasks.
   std::string SampleNote() const;
   static Row UsageCells(const ::swarmd::v1::UsageFigures& usage, bool partial);
   // Puts the usage of an object before the last cell of its row.
@@ -78,7 +78,7 @@ class Board {
   bool KnowsDisks() const;
   bool IsUp(const std::string& node) const;
   std::string Summary() const;
-  // The lines take at most half of the screen.
+  // Returns the lines that list the cluster's problems. They take at most half of the screen.
   std::vector<std::string> ProblemLines(FullScreen::Size size, WallTime now) const;
 
   std::map<std::string, pb::Node> nodes_;

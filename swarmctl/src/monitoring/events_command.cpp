@@ -191,7 +191,8 @@ class OutageTolerance {
     }
     return now - *unreachable_since_ > kMaxManagerOutage ? error : Status::Ok();
   }
-  // Call after each successful poll. `anew` is Feed::News::anew.
+  // Call it after each successful poll. It ends the current outage, and warns if events may have
+  // been lost. `anew` is Feed::News::anew.
   void Reset(bool anew) {
     if (has_answered_ && anew) run_.err += "Warning: some events before this one may be missing\n";
     has_answered_ = true;

@@ -35,7 +35,8 @@ std::optional<ListManagersResponse> ManagersKnownTo(Client& client) {
   return list.ok() && !(*list)->managers().empty() ? std::optional(**list) : std::nullopt;
 }
 
-// Connects to each address directly, because a context's client uses only managers with a leader.
+// Returns the list of managers from the first address that answers. It connects to each address
+// directly, because a context's client skips managers that have no leader.
 std::optional<ListManagersResponse> ManagersKnownToAny(Invocation& run) {
   const std::string socket = run.flags.String("socket");
   if (!IsRemoteAddress(socket)) return ManagersKnownTo(run.client);
@@ -87,8 +88,8 @@ void ExplainMissingLeader(const ListManagersResponse& list, ListedProblem* out) 
   out->set_run_on(run_on_manager->node_id());
 }
 
-// If `managers` is empty, the answering manager is of an earlier release, and only `error`
-// describes the problem.
+// Returns the findings for a cluster without a leader. `managers` is nullopt if the answering
+// manager is of an earlier release. Then only `error` describes the problem.
 Findings WithoutLeader(const std::optional<ListManagersResponse>& managers, const Status& error) {
   Findings out{.list = {}, .has_leader = false};
   ListedProblem& problem = *out.list.add_problems();

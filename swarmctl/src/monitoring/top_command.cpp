@@ -85,7 +85,8 @@ class BoardSource {
 
   Status AskForSummary() {
     SummaryRequest request;
-    // Name the services, or services that the grant cannot see would use up part of the sample.
+    // List the services in the request. Otherwise tasks of services that the grant cannot see would
+    // use up part of the sample.
     for (const auto& [id, service] : board_.services()) request.add_service_ids(id);
     request.set_nodes(true);
     request.set_verdicts(true);

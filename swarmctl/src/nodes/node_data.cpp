@@ -32,7 +32,8 @@ std::vector<LocalVolume> ExistingCopies(const ListLocalVolumesResponse& found) {
   return copies;
 }
 
-// An empty volume for an image's VOLUME does not tie its task to the node.
+// Returns whether the copy is a slot's own volume, as for an image's VOLUME, that is empty or is
+// mounted at a scratch path. Such a volume does not tie its task to the node.
 bool IsSlotVolumeWithoutData(const LocalVolume& copy) {
   const NodeVolume& volume = copy.volume();
   const bool is_empty =

@@ -196,7 +196,8 @@ class Retirement {
                      first.immovable(), "\nhint: copy the data elsewhere first", leave_data_hint));
   }
 
-  // A new machine may have the node's address by now, so only the certificate identifies the node.
+  // Logs in at `address`, and checks that the machine has the node's certificate. The address alone
+  // proves nothing, because a new machine may have it by now.
   Status LogIn(const std::string& address) {
     std::string password;
     SWARM_ASSIGN_OR_RETURN(RemoteMachine machine, RemoteMachine::Open(run_, address, &password));

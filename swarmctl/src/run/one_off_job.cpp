@@ -36,7 +36,8 @@ void KeepInheritedLabels(google::protobuf::Map<std::string, std::string>* labels
   }
 }
 
-// A service's name has at most 63 characters.
+// Returns a name such as "web-run-4f1c0a". It truncates `service`, because the job's name may have
+// at most 63 characters.
 std::string NewRunName(const std::string& service) {
   return service.substr(0, 52) + "-run-" + base::FormatHex(std::random_device()() & 0xffffff, 6);
 }
@@ -236,8 +237,8 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
   labels = original.annotations().labels();
   KeepInheritedLabels(&labels);
   labels[jobs::kRunOfLabel] = original.annotations().name();
-  // With this policy, the leader does not record the volumes as the job's data. The constraint
-  // below places it on the data's node.
+  // With the policy "disposable", the leader does not record the volumes as the job's data. A
+  // constraint, added below, places the job on the node that has the data.
   labels[std::string(volumes::kPolicyLabel)] = std::string(volumes::kDisposable);
   job.mutable_replicated_job()->set_max_concurrent(1);
   job.mutable_replicated_job()->set_total_completions(1);

@@ -32,7 +32,8 @@ Result<config::Node> ComposePort(const std::string& text) {
   return out;
 }
 
-// `text` is "80", "80/udp" or "8080:80". The published port is accepted, but ignored.
+// Removes the ports with this target port. `text` is "80", "80/udp" or "8080:80". In the last form,
+// the published port 8080 is ignored.
 Status Unpublish(const std::string& text, pb::EndpointSpec* endpoint) {
   const auto colon = text.rfind(':');
   const auto parts = Split(colon == std::string::npos ? text : text.substr(colon + 1), '/');

@@ -13,7 +13,8 @@
 namespace swarm::ctl {
 namespace {
 
-// Adds `where` to an error. Connection errors keep their text, because it selects the user's hint.
+// Adds `where` to an error. If no manager answered, the error is not about the object, and is
+// returned unchanged.
 Status Located(const Status& status, const std::string& where) {
   return IsUnanswered(status) ? status : status.WithContext(Escaped(where));
 }

@@ -17,8 +17,9 @@
 namespace swarm::ctl {
 namespace {
 
-// Managers never reveal the content of a secret, but they refuse an update with other content. So
-// compare by an update that cannot be stored.
+// Returns whether the stored secret has the content `data`. Managers never reveal a secret's
+// content, but they refuse an update that changes it. So this function submits an update with
+// `data`, and with an impossible version, which keeps the update from being stored.
 Result<bool> HasContent(Client& client, const pb::Secret& stored, const std::string& data) {
   validation::Request request;
   pb::UpdateSecretRequest& update = *request.add_writes()->mutable_update_secret();
@@ -30,8 +31,8 @@ Result<bool> HasContent(Client& client, const pb::Secret& stored, const std::str
       client.CallService<validation::Response>(validation::kValidateDeployment, request);
   Status answer = validated.status();
   if (answer.code() == Code::kUnimplemented) {
-    // Without validation, send the update. Such leaders compare the content before they check the
-    // version.
+    // The leader has no validation RPC, so send the update itself. Such a leader compares the
+    // content before it checks the version.
     answer = client.Call<pb::UpdateSecretResponse>("UpdateSecret", update).status();
   } else if (answer.ok() && !validated->refusals().empty()) {
     answer = validation::StatusOf(validated->refusals(0));

@@ -48,7 +48,8 @@ struct ClusterState {
 Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack, bool keeps_data);
 
 Result<pb::ListServicesResponse> AllServices(Client& client);
-// A blank name is an error, because a label filter without a value would match every stack.
+// Lists the stack's services. A blank `stack` is an error, because a label filter without a value
+// would match every stack.
 Result<pb::ListServicesResponse> ServicesOf(Client& client, const std::string& stack);
 
 using rollout::IsServiceOf;

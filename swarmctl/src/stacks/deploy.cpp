@@ -135,7 +135,8 @@ class Deployment {
 
   Status Run() {
     SWARM_ASSIGN_OR_RETURN(stored_, ServicesOf(run_.client, stack_.name));
-    // A grant sees only the services of the stacks that it covers.
+    // An empty list may mean that the user's grant does not cover the stack, because a grant sees
+    // only the services of its own stacks.
     if (stored_.services().empty()) SWARM_RETURN_IF_ERROR(CheckGrantCovers(run_, stack_.name));
     if (run_.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run_, stack_.name));
     SWARM_ASSIGN_OR_RETURN(facts_, ReadMountFacts(run_, stack_));

@@ -21,7 +21,8 @@ auto CreationOfTask(const pb::Task& task) {
   return std::tuple(task.meta().created_at().seconds(), task.meta().created_at().nanos());
 }
 
-// A task that was rejected, or shut down before its start, shows nothing about its node's folders.
+// Returns whether the task got far enough to use its mounts. A task that was rejected, or shut down
+// before its start, does not show that its node has the folders.
 bool HasUsedItsMounts(const pb::Task& task) {
   const pb::TaskStatus& status = task.status();
   return status.state() == pb::RUNNING || status.state() == pb::COMPLETE ||

@@ -105,7 +105,8 @@ void LabelLocation(const std::string& path, const MountLocation& location, pb::S
 }
 
 std::string NameForPath(const std::string& stack, const std::string& path) {
-  // A secret's name has up to 64 characters, of which the digest takes 9 and a version 11.
+  // A secret's name has up to 64 characters. The path's digest takes 9, a version suffix 11 and the
+  // underscore 1. This many remain for the stack's name and the path.
   constexpr std::size_t kRoom = 43;
   std::string words = TailOfPath(path).erase(0, 1);
   // Replace underscores too, or the name could be mistaken for another stack's object.

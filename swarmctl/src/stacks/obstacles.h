@@ -20,8 +20,8 @@ struct Obstacle {
   bool certain = true;
 };
 
-// Considers only permanent obstacles, so nodes that are down, drained or busy count as candidates.
-// Returns the obstacle of the node that comes closest to running the service.
+// If no node can run the service, returns the obstacle of the node that comes closest. Only
+// permanent obstacles count, so nodes that are down, drained or busy are candidates too.
 std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
                                      const services::ClusterFacts& cluster);
 

@@ -36,7 +36,8 @@ struct VolumeGroup {
   std::set<std::string> volumes;
 };
 
-// `mounted` has the volumes of each service. Returns the groups of several services.
+// Groups the services that share volumes, directly or through other services. `mounted` has the
+// volumes of each service. Groups with only one service are left out.
 std::vector<VolumeGroup> GroupByVolumes(const std::vector<std::set<std::string>>& mounted) {
   std::map<std::string, std::vector<std::size_t>> users;
   for (std::size_t i = 0; i < mounted.size(); ++i) {

@@ -184,7 +184,9 @@ class Planner {
     }
   }
 
-  // Under Compose, a bridge network connects all its services. Across nodes, that needs an overlay.
+  // Turns a bridge network into an overlay network. Under Compose, a bridge network connects all
+  // its services, and across nodes only an overlay does that. It only warns if the keys have Docker
+  // Swarm's meaning, or if no node supports overlays.
   pb::NetworkSpec ForCluster(const std::string& where, pb::NetworkSpec spec) {
     if (spec.driver_config().name() != "bridge") return spec;
     const auto lacks_overlay = [](const pb::Node& node) {
@@ -353,7 +355,9 @@ class Planner {
     return false;
   }
 
-  // `service restart` and image updates run no migration, so they do not suit a service with one.
+  // Warns if the service keeps its image although its tag has moved. Also warns if a service with a
+  // migration job has the label swarm.image-updates. Neither those updates nor `service restart`
+  // run the migration.
   void WarnOfImage(const ServiceStep& step) {
     const bool has_migration = std::ranges::any_of(step.needs, [&](const ServiceStep::Need& need) {
       const pb::ServiceSpec& job = plan_.services[need.step].spec;

@@ -19,7 +19,8 @@
 namespace swarm::ctl {
 namespace {
 
-// Stops after `most` + 1 names.
+// Lists the folder. It stops after `most` + 1 names, which tells the caller that there are too
+// many.
 std::set<std::string> NamesInFolder(const std::string& folder, std::size_t most,
                                     std::error_code& error) {
   std::set<std::string> names;
@@ -65,7 +66,8 @@ class ShipmentReader {
     return CheckShipmentSize("it has", size_, kMaxShippedPerMount);
   }
 
-  // The limit on entries bounds the recursion, also in a cycle of links.
+  // Adds the file or folder at `path` to the shipment, recursively. The limit on entries ends the
+  // recursion even in a cycle of links.
   Status Add(const std::string& path) {
     if (!CheckText(path).ok()) return Obstacle(path, "has a name that is not UTF-8");
     std::error_code error;

@@ -34,7 +34,8 @@ bool AsksForCluster(const convert::Stack& stack, const std::string& key) {
                              [&](const char* one) { return service.key_places.contains(one); });
 }
 
-// Returns "" unless swarmctl runs on a node that accepts tasks.
+// Returns the hostname of the node on which swarmctl runs. Returns "" if swarmctl runs on no node,
+// or if that node accepts no tasks.
 Result<std::string> OwnHostname(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const LocalNode here, FindLocalNode(run));
   if (here.id.empty()) return std::string();
@@ -60,9 +61,9 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
   for (auto& [key, service] : stack->services) {
     const bool is_new = !before.contains(service.spec.annotations().name());
     const pb::ServiceSpec& old = before[service.spec.annotations().name()];
-    // If other stored services have the label swarm.project-node, a service with several replicas
-    // lacks it only because of its replicas. It gets the label once the file no longer asks for
-    // them.
+    // In a stack whose stored services have the label swarm.project-node, a service with several
+    // replicas was left unlabelled only because of those replicas. It gets the label once the file
+    // no longer asks for several replicas.
     const bool was_spread = is_project && old.replicated().replicas() > 1;
     const bool in_project = leader_knows_label && !AsksForCluster(*stack, key) &&
                             (is_new || together || was_spread || project::HasNodeLabel(old));

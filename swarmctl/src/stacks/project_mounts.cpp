@@ -107,7 +107,8 @@ class MountPlacer {
     }
   }
 
-  // Stored services of other stacks, or of inactive profiles, keep writing after this deployment.
+  // Records the writable mounts of the stored services that this deployment leaves alone, such as
+  // those of other stacks or of inactive profiles. They keep writing after the deployment.
   void CollectStoredWriters() {
     std::set<std::string> deployed;
     for (const auto& one : stack_.services) deployed.insert(one.second.spec.annotations().name());
@@ -244,7 +245,8 @@ class MountPlacer {
     if (writers.empty() && !elsewhere && (shipped || !path.is_missing_or_empty()) && Read(path)) {
       return MountLocation{Kind::kShipped};
     }
-    // A file that was missing at an earlier deployment was mistaken for a folder.
+    // If the file was missing at an earlier deployment, that deployment took it for a folder and
+    // gave it a volume. Do not keep that location.
     const bool mistaken = before.kind == Kind::kVolume && path.kind == SourceKind::kFile;
     if (before.has_data() && !mistaken) return before;
     SWARM_ASSIGN_OR_RETURN(const MountLocation around, FromOverlap(path));
@@ -333,8 +335,10 @@ class MountPlacer {
     return MountLocation();
   }
 
-  // A subpath would have to exist in the volume already, so nested paths get separate volumes. That
-  // does harm only if services exchange files through them.
+  // Checks that `path` can have a separate volume although it overlaps the path `volume`. One
+  // volume cannot serve both, because a subpath would have to exist in it already. Fails if
+  // different services mount the two paths, since they may exchange files through them. Otherwise
+  // it only warns.
   Status CheckSeparable(const ProjectPath& path, const ProjectPath& volume) {
     const auto keys = [](const ProjectPath& of) {
       std::set<std::string> out;
@@ -439,7 +443,8 @@ class MountPlacer {
     }
   }
 
-  // A moved Compose file or a variable such as PWD can change a source unintentionally.
+  // Warns if a writable mount gets another source than in the stored service. A moved Compose file
+  // or a variable such as PWD can cause that unintentionally.
   void WarnOfOtherSource(const PathUse& use) {
     const pb::Mount* stored = facts_.StoredMount(*use.spec, use.mount()->target());
     if (stored == nullptr || stored->readonly() || stored->source().empty() ||

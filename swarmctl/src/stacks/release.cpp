@@ -24,7 +24,8 @@
 namespace swarm::ctl {
 namespace {
 
-// Identifies the user, because over ssh or a socket the manager cannot tell administrators apart.
+// Returns "USER@HOST" for the user who runs swarmctl. Over ssh or a socket, the manager cannot tell
+// administrators apart by itself.
 std::string UserAtHost() {
   constexpr std::size_t kLongest = 64;
   std::array<char, kLongest + 1> host{};

@@ -47,7 +47,7 @@ Status SendRemoveService(Client& client, const pb::Service& service) {
   return client.Call<pb::RemoveServiceResponse>("RemoveService", request).status();
 }
 
-// Returns the number of objects that the stack had.
+// Removes the stack's secrets or configs, and returns how many the stack had.
 template <class Kind>
 Result<int> RemovePayloads(Invocation& run, const std::string& stack) {
   SWARM_ASSIGN_OR_RETURN(const auto all, Kind::List(run.client));
@@ -115,7 +115,8 @@ Result<std::vector<LocalVolume>> DataOfStack(Invocation& run, const std::string&
   return out;
 }
 
-// Returns "" unless a single node is known to have the source.
+// Returns the ID of the node that has the bind mount's source, or "" if no single node is known to
+// have it.
 std::string NodeOfBind(Client& client, const pb::Service& service, const std::string& source) {
   for (const auto& [path, location] : LabelledLocations(service.spec())) {
     if (location.source == source) return location.node_id;
@@ -236,7 +237,8 @@ Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const std::string
         collect(service.spec(), false, &external);
     }
   } else if (releases.status().code() != Code::kFailedPrecondition) {
-    // That code means that the cluster keeps no history. Any other error may hide a declaration.
+    // FailedPrecondition means that the cluster keeps no history. After any other error, an unread
+    // release might declare a volume as external, so give up.
     return releases.status();
   }
   for (const std::string& name : external) {

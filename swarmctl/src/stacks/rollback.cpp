@@ -61,7 +61,8 @@ class StackRollback {
   }
 
  private:
-  // Returns false if the plan became stale, so that another attempt is needed.
+  // Plans and applies the rollback once. Returns false if the plan became stale, so that another
+  // attempt is needed.
   Result<bool> Attempt() {
     convert::Stack stack;
     stack.name = target_.stack();

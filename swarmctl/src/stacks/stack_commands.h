@@ -12,7 +12,8 @@ namespace swarm::ctl {
 
 // The flags that SourcesOf reads.
 std::vector<FlagSpec> ComposeFileFlags();
-// The result refers to `run`, and its `name` is empty.
+// Returns the Compose files, variable files and profiles that the flags select. The result keeps a
+// reference to `run`, and its `name` is empty.
 compose::Sources SourcesOf(Invocation& run);
 // Converts the project, and prints its warnings. With `for_cluster`, asks the cluster whether the
 // keys have Compose's meaning or Docker Swarm's.

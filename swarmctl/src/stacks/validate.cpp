@@ -63,8 +63,9 @@ class WriteList {
     return write;
   }
 
-  // Leaves out the contents, which may be too large for one request. The plan has checked their
-  // sizes.
+  // Removes the content of a secret or config, because the contents may be too large for one
+  // request. A new object gets a one-byte placeholder instead. The plan has already checked the
+  // real sizes.
   template <class Spec>
   static Spec WithoutData(Spec spec, bool is_new) {
     spec.set_data(is_new && !spec.data().empty() ? "-" : "");
@@ -177,7 +178,7 @@ Result<Refusals> FindRefusals(Invocation& run, const WriteList& writes, std::str
   return refusals;
 }
 
-// Adds the refusals to the plan's errors.
+// Has the managers check the plan's writes, and adds their refusals to the plan's errors.
 Status Validate(Invocation& run, const PlannedBuilds& builds, Plan* plan) {
   const WriteList writes(*plan, builds);
   SWARM_ASSIGN_OR_RETURN(const Refusals refusals, FindRefusals(run, writes, &plan->unchecked));

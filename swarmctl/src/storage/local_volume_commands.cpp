@@ -222,7 +222,8 @@ Result<std::vector<LocalVolume>> FindLocalVolumes(Invocation& run,
   SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "node"));
   request.set_refresh(true);
   SWARM_ASSIGN_OR_RETURN(auto found, ListLocalVolumes(run.client, request));
-  // A misspelled node must not look like a node without data.
+  // If the list is empty, check that the node exists. A misspelled --node must not look like a node
+  // without data.
   if (found.volumes().empty()) SWARM_RETURN_IF_ERROR(NodeForNewCopy(run, "node").status());
   for (const std::string& warning : found.warnings()) run.Warn(warning);
   SortByName(found.mutable_volumes(), HostOfCopy);
@@ -331,8 +332,8 @@ Status InspectLocalVolume(Invocation& run, const std::string& name) {
 }
 
 Status RemoveLocalVolume(Invocation& run, const std::string& name) {
-  // For a cluster volume, --force keeps the data. So it must never delete the data of a local
-  // volume.
+  // Refuse --force. For a cluster volume that flag keeps the data, so users would not expect it to
+  // delete the data of a local volume.
   if (run.flags.Bool("force")) {
     SWARM_RETURN_IF_ERROR(CopiesNamed(run, name).status());
     return Bad(absl::StrCat("--force does not apply to the local volume ", name,

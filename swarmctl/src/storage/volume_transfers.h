@@ -6,7 +6,8 @@
 
 namespace swarm::ctl {
 
-// Prints the progress and the result. The leader also moves the other volumes of the same tasks.
+// Has the leader move the volume, and prints the progress and the result. The leader also moves the
+// other volumes of the same tasks.
 Status MoveLocalVolume(Invocation& run, const swarmd::v1::MoveLocalVolumeRequest& request);
 
 }  // namespace swarm::ctl

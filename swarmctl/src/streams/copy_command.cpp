@@ -138,7 +138,8 @@ class Copy {
     });
   }
 
-  // A link that is not followed counts as a file.
+  // Asks what kind of file `path` is in the task. With `follow`, a link is resolved once. A link
+  // that is not followed counts as a file.
   Result<CopyEnd> StatRemote(const std::string& path, bool follow) {
     StreamRequest first = FirstRequest();
     first.mutable_stat_path()->set_path(path);

@@ -24,7 +24,7 @@ struct CopyPlan {
   std::string folder;  // at the destination; it must exist
   std::string name;    // the copy's name in that folder; if empty, the source's contents go there
 };
-// `destination` must not be a link.
+// Decides in which folder the copy goes, and under which name. `destination` must not be a link.
 Result<CopyPlan> PlanCopy(const std::string& source, bool source_is_folder,
                           const std::string& destination, PathKind destination_kind);
 

@@ -24,7 +24,8 @@ void OnResize(int) {
   errno = error;
 }
 
-// The handler has been reset, so the signal now ends the program.
+// Restores the terminal and raises the signal again. The signal's handler has been reset to the
+// default by then, so the signal ends the program.
 void OnFatalSignal(int number) {
   RestoreTerminal();
   raise(number);

@@ -60,7 +60,8 @@ Result<PortListener> ListenFor(const std::string& host, const std::string& mappi
 
 namespace {
 
-// Further connections wait to be accepted. Each takes two threads here, and a stream on the node.
+// Each connection takes two threads here, and a stream on the node. Connections beyond this limit
+// wait to be accepted.
 constexpr std::size_t kMaxForwardedConnections = 128;
 
 // One accepted connection, served by its own threads. The destructor aborts the connection.
@@ -120,7 +121,7 @@ class PortForwarder {
   PortForwarder(Invocation& run, std::string task_id, std::vector<PortListener> listeners)
       : run_(run), task_id_(std::move(task_id)), listeners_(std::move(listeners)) {}
 
-  // Returns only with an error.
+  // Accepts and forwards connections until an error or the timeout ends the command.
   Status Run() {
     if (!ended_) return SystemError("cannot wait for connections");
     for (;;) {

@@ -41,7 +41,7 @@ Result<ServiceReports> AskForReports(Invocation& run,
                                      const std::vector<const pb::Service*>& services);
 Result<ServiceReport> AskForReport(Invocation& run, const pb::Service& service);
 
-// Prints only the first few warnings.
+// Prints the warnings in the services' reports. After the first few, it only says how many remain.
 void PrintWarnings(Invocation& run, const std::vector<const pb::Service*>& services,
                    const ServiceReports& reports);
 

@@ -163,8 +163,9 @@ class EnvFileParser {
     return Expand(TrimEnd(line.substr(0, line.find(" #"))));
   }
 
-  // Returns the text between the quotes, in which only the quote itself is unescaped. So each
-  // backslash in double quotes still has a character after it.
+  // Returns the text between the quotes. It turns an escaped quote into a plain quote, and leaves
+  // all other escapes as written. So each backslash in double quotes still has a character after
+  // it.
   Result<std::string> TakeQuoted() {
     const char quote = rest_.front();
     std::string out;

@@ -28,6 +28,7 @@ struct Undrained {
   std::vector<std::string> reasons;  // why tasks still serve, one line for each service
 };
 
+// Returns one line per service that says why the replacement of a task in `serving` cannot start.
 // `serving` has the tasks that have not been told to stop yet.
 Result<std::vector<std::string>> WhyTasksStay(Client& client,
                                               const std::vector<pb::Task>& serving) {
@@ -125,7 +126,8 @@ void WarnOfDowntime(Invocation& run, const pb::Node& node) {
         volumes::MovesWithoutGap(spec) ||
         (volumes::KeepsLastReplica(spec, spec.task()) && ClusterKeepsData(run.client)))
       continue;
-    // A drain replaces all tasks of the node at once.
+    // A drain replaces all tasks of the node at once, so judge it as an update with unlimited
+    // parallelism (0).
     spec.mutable_update()->set_parallelism(0);
     const std::string note = rollout::DowntimeNote(spec, spec, "--update-order start-first");
     if (!note.empty()) run.err += "Note: " + Escaped(note) + "\n";

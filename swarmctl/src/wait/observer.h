@@ -22,7 +22,8 @@ class Observer {
   // With `removed`, the service is already gone, and only its remaining tasks are observed.
   Observer(Client& client, std::function<SteadyTime()> clock, std::string service_id, bool removed);
 
-  // The result is valid until the next call. Returns NotFound when the service is gone.
+  // Returns the current state of the service and its tasks, or NotFound if the service is gone. The
+  // result is valid until the next call.
   Result<const Observation*> Look();
   // Returns whether the observer has a Watch stream, so that Look costs the manager nothing.
   bool listens() const { return feed_.listens(); }
@@ -45,8 +46,8 @@ class Observer {
   std::optional<SteadyTime> nodes_listed_at_;        // when seen_.nodes was listed
 };
 
-// Asks for many services and their tasks, with a few calls for each hundred. The result is keyed by
-// ID, and lacks the services that are gone.
+// Fetches many services and their tasks, with a few calls per hundred services. The result is keyed
+// by ID, and lacks the services that are gone.
 Result<std::map<std::string, Observation>> ObserveAll(Client& client,
                                                       const std::vector<std::string>& ids);
 

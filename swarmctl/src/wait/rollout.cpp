@@ -77,14 +77,15 @@ class RolloutDisplay {
     run_.Flush();
   }
 
-  // The destructor prints the other failures.
+  // Removes and returns the last failure. The destructor prints the failures that remain.
   Status TakeLastFailure() {
     if (failures_.empty()) return {Code::kAborted, "the release has failed"};
     Status last = std::move(failures_.back());
     failures_.pop_back();
     return last;
   }
-  // A new leader may judge a service healthy that its predecessor considered failed.
+  // Forgets the failures so far, because a new leader may judge a service healthy that the former
+  // leader considered failed.
   void DropFailures() {
     failures_.clear();
     other_failures_.clear();
@@ -108,7 +109,8 @@ class RolloutDisplay {
     return true;
   }
 
-  // A release ends at its first failure, but the user needs the logs of every failed service.
+  // Records a failure. At the first failure it also collects the logs of the stack's other failing
+  // services, because the release ends there and will not report them.
   void AddFailure(const RolloutEvent& event) {
     const auto code = static_cast<Code>(event.code());
     if (failures_.empty() && (!event.service_id().empty() || code == Code::kDeadlineExceeded))

@@ -17,8 +17,8 @@ struct RolloutEnd {
   Status status;
   bool superseded = false;
 };
-// An error means that the rollout's outcome is unknown. With an empty `id`, it watches the stack's
-// current rollout.
+// Shows the progress of a rollout that the leader runs, until it ends. An empty `id` means the
+// stack's current rollout. An error means that the rollout's outcome is unknown.
 Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id);
 
 }  // namespace swarm::ctl

@@ -19,13 +19,15 @@ class PageTunnel {
   // `page.target` is the web view's HOST:PORT on that machine.
   PageTunnel(Invocation& run, SshAddress page) : run_(run), page_(std::move(page)) {}
 
-  // Returns the local address. Its port is that of the web view, unless that port is in use here.
+  // Opens the tunnel, and returns its local address. The local port is the same as the web view's,
+  // unless that port is in use here.
   Result<std::string> Open(bool with_tls);
-  // Returns only with an error, such as the end of --timeout.
+  // Forwards the browser's connections. It returns only with an error, such as the end of
+  // --timeout.
   Status Serve();
 
  private:
-  // Logs in again if the ssh connection has ended.
+  // Opens one connection through the tunnel. It logs in again if the ssh connection has ended.
   Result<base::Fd> Connect();
 
   Invocation& run_;

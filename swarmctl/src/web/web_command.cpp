@@ -26,7 +26,8 @@ std::string PercentEncoded(std::string_view text) {
 
 using swarmd::v1::GetLinkResponse;
 
-// Each manager has its own token, so `manager` is set to the address of the manager that answered.
+// Asks for the link to the web view, and sets `manager` to the address of the manager that
+// answered. The link works only for that manager, because each manager has its own token.
 Result<GetLinkResponse> AskForLink(Invocation& run, std::string* manager) {
   *manager = run.flags.String("socket");
   const std::vector<std::string> addresses = base::SplitNonEmpty(*manager, ", ");

@@ -32,7 +32,8 @@ class BackupTest : public testing::Test {
     for (const char* kind : {"service", "task", "network", "secret", "config", "volume", "cluster"})
       all[kind] = manager.Json({kind, "ls"});
     all["node"] = manager.Json({"node", "ls"});
-    // Each new session updates its node, and each new Raft group has other IDs and another leader.
+    // Erase the fields that a restore changes: each new agent session updates its node's version,
+    // and a new Raft group has other IDs and another leader.
     for (json& node : all["node"]) {
       node["meta"].erase("version");
       node["meta"].erase("updated_at");

@@ -193,9 +193,9 @@ class DamagedStateTest : public testing::Test {
   std::vector<std::string> segments_;
 };
 
-// A file records how far the log was synced. A power cut can leave that file stale or missing, and
-// Docker Engines do not write it.
-// Only in those cases may damage to the last write be mistaken for a torn write.
+// The file wal::kSyncedPositionFile records how far the log was synced. Damage to the last write
+// may be mistaken for a torn write only if that file is stale or missing. That happens after a
+// power cut, and with Docker Engines, which do not write the file.
 TEST_F(DamagedStateTest, EverySectorZeroedInTurn) {
   const auto runtime = MakeRuntime();
   const consensus::Options options = LogOptions();

@@ -106,8 +106,8 @@ class EveryMethodTest : public testing::Test {
   std::map<std::string, std::shared_ptr<Channel>> channels_;
 };
 
-// The other tests call through the control socket, so they miss the leader's methods that only
-// remote callers have.
+// The other tests call through the control socket. They miss the methods that the leader answers
+// only for remote callers, so this test checks those methods in the table.
 TEST(MethodsWithoutSocketTest, AreNoStreamsAndTheirReadsAreConfirmed) {
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
     if (method.remote != rpc::Answer::LEADER || method.local == rpc::Answer::LEADER) continue;

@@ -187,7 +187,8 @@ class FailoverTest : public testing::Test {
     return *cluster_.members().at(cluster_.members().front() == &member ? 1 : 0);
   }
 
-  // Only a write that was in flight at the leader may fail, because its outcome is unknown.
+  // Kills the leader while clients call the other managers. Only a write that was in flight at the
+  // leader may fail, because its outcome is unknown.
   void KillLeader() {
     Member* leader = cluster_.Leader();
     ASSERT_NE(leader, nullptr);
@@ -209,7 +210,8 @@ class FailoverTest : public testing::Test {
     EXPECT_LE(unacknowledged.size(), failed);
   }
 
-  // The leader's own clients are served until another manager leads, and are then turned away.
+  // Stops the leader cleanly while clients call all managers. The leader must serve its own clients
+  // until another manager leads, and may turn them away afterwards.
   void StopLeader() {
     Member* leader = cluster_.Leader();
     ASSERT_NE(leader, nullptr);

@@ -126,7 +126,8 @@ TEST(MembershipTest, ANodeJoinsAndLeavesInBothRoles) {
   ASSERT_THAT(typed.out, HasSubstr("as a manager")) << typed.err;
   second.GoodCtl({"service", "create", "--name", "web", "--image", "web", "--replicas", "0"});
   second.GoodCtl({"leave", "--force"});
-  // This works only if the leaver was demoted: one of two managers has no quorum.
+  // This write succeeds only if `second` was demoted when it left. Otherwise `first` would be one
+  // of two managers, and have no quorum.
   first.GoodCtl({"--timeout", "20s", "service", "remove", "web"});
 
   // The leader can leave too.

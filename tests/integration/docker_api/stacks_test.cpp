@@ -43,7 +43,7 @@ class StacksTest : public testing::Test {
     }
     return out;
   }
-  // The specifications by name.
+  // Returns the services' specs, by service name.
   Json Services() {
     Json out = Json::object();
     for (const Json& service :

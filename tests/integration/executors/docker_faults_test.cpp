@@ -116,7 +116,7 @@ class DockerDiskFullTest : public DockerFaultsTest {
   void TearDown() override { cluster_.reset(); }
 
   const TemporaryFolder folder_;
-  // Outlives the engine, which has its images and containers there.
+  // The disk must outlive the engine, which keeps its images and containers on it.
   std::unique_ptr<SmallDisk> disk_;
 };
 

@@ -55,7 +55,7 @@ class ExternalExecutorTest : public testing::Test {
                         folder_ / "mine", folder_ / "fault"});
   }
 
-  // Returns 0 unless the program is ready.
+  // Returns the process ID of the plugin program `name`, or 0 unless it is ready.
   static int ProgramPid(const Member& node, const std::string& name) {
     const std::string rows =
         node.Ctl({"plugin", "ls", "--format", "{{.Name}} {{.State}} {{.PID}}"}).out;

@@ -204,8 +204,8 @@ TEST_F(NetworksTest, ConnectionsOutliveAKilledSwarmdAndMayBeIdleForDays) {
   const Client by_name(InTask(0) + Words{probe_, "keep", "tcp4", "web", "80", "two"});
   ASSERT_TRUE(relayed.AwaitNewAnswer("two") && by_port.AwaitNewAnswer("one") &&
               by_name.AwaitNewAnswer("two"));
-  // The conntrack entry's timeout must have six digits, in seconds. For comparison, IPVS, which
-  // Docker Engines use, has a timeout of 900.
+  // The conntrack entry's timeout must be at least 100,000 seconds (six digits). For comparison,
+  // Docker Engines use IPVS, whose timeout is 900 seconds.
   EXPECT_TRUE(Eventually([&] {
     return std::regex_search(Shell(InTask(0), "conntrack -L"),
                              std::regex("\\d{6} ESTABLISHED src=10"));

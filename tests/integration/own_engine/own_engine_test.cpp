@@ -17,7 +17,8 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-// This leaves nothing on the engine, so the nodes can use the same one in turn.
+// Runs common docker commands through the node. It leaves nothing behind on the engine, so the
+// nodes can use the same engine in turn.
 void UseTheEngine(TestNode& node, const std::string& swarm_state) {
   SCOPED_TRACE(node.name());
   const std::string since = std::to_string(std::time(nullptr) - 1);

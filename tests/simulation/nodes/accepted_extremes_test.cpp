@@ -32,7 +32,8 @@ constexpr std::int64_t kLongestText = 2'000'000;
 
 bool IsSoakRun() { return std::getenv("SWARM_SOAK") != nullptr; }
 
-// Includes the simulated disks. Under a sanitizer, the result is always 0.
+// Returns the heap memory in use, which includes the simulated disks. Under a sanitizer, the result
+// is always 0.
 std::int64_t HeapBytes() {
   const auto heap = mallinfo2();
   return static_cast<std::int64_t>(heap.uordblks + heap.hblkhd);
@@ -284,7 +285,8 @@ TEST(AcceptedExtremesTest, Services) {
     placement.add_preferences()->mutable_spread()->set_spread_descriptor("node.labels.zone");
     return request;
   };
-  // Each service with the most replicas takes half a minute. StoredExtremesTest always runs one.
+  // Send services with the maximum number of tasks only in a soak run, because each takes half a
+  // minute. StoredExtremesTest covers such a service in every run.
   walk.sends = [](const pb::CreateServiceRequest& request) {
     const pb::ServiceSpec& spec = request.spec();
     const bool most = services::WantedTasks(spec) == services::kMaxTasks &&

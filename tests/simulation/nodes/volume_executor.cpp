@@ -71,7 +71,8 @@ class RowController final : public ControllerBase {
   RowContainer container_;
 };
 
-// An export if `archive` is not empty, and else an import.
+// The stream of a volume transfer. It is an export if `archive` is not empty, and otherwise an
+// import.
 class RowStream final : public TaskStream {
  public:
   RowStream(RowProcess& process, std::string name, std::string archive)

@@ -45,7 +45,8 @@ class LoadTest : public testing::Test {
   }
   void Finish(std::uint64_t tasks) { (void)cluster_.SecondsUntilStarted(tasks); }
 
-  // Adds small services one after another while `tasks` others are being started.
+  // Adds small services one after another while `tasks` tasks of large services are being started.
+  // Expects that each small service overtakes those tasks.
   void ExpectSmallServicesToPass(std::uint64_t tasks) {
     constexpr std::uint64_t kSmall = 4;
     constexpr std::uint64_t kReplicas = 3;

@@ -166,7 +166,8 @@ class Shop {
     RecordAvailability();
     if (task) CountDownToMishap(task->node_id);
   }
-  // The leader changes with every mishap. `node` is the node on which the update is in progress.
+  // Counts one step, and triggers the mishap once no steps are left. Every mishap includes a change
+  // of leader. `node` is the node on which the update is in progress.
   void CountDownToMishap(const std::string& node) {
     if (steps_left_ == 0) return;
     if (--steps_left_ > 0) return;

@@ -54,7 +54,7 @@ class StackImagesTest : public testing::Test {
     std::filesystem::remove_all(folder_);
   }
 
-  // The script's arguments are added to Calls().
+  // Installs a shell script as `program`. The arguments of each of its runs are added to Calls().
   void Install(const std::string& program, const std::string& script) {
     const std::string path = folder_ + "/" + program;
     std::ofstream(path) << "#!/bin/sh\necho \"$*\" >> " << folder_ << "/calls\n" << script << "\n";
@@ -93,7 +93,7 @@ class StackImagesTest : public testing::Test {
     image->set_loaded(true);
     image->add_nodes("n1");
   }
-  // Returns the digest.
+  // Puts an image into the test's registry, and returns its digest.
   std::string Publish(const std::string& name, const std::string& labels = "{}") {
     const std::string config =
         R"({"os":"linux","architecture":"arm64","config":{"Labels":)" + labels + "}}";

@@ -94,7 +94,8 @@ class TestNode : public Member {
   // If the node still runs, this removes its services, waits for their tasks, and stops it.
   ~TestNode() override;
 
-  // These three apply from the next start on. Without ListenOn, no other node can find this one.
+  // These three settings apply from the next start on. Without ListenOn, no other node can find
+  // this node.
   void ListenOn(std::string address) { address_ = std::move(address); }
   void RunThrough(Words prefix) { prefix_ = std::move(prefix); }
   void Configure(std::string yaml) { config_ = std::move(yaml); }
