@@ -2,6 +2,7 @@
 // forms.
 #include "convert_test.h"
 #include "rollout/equivalence.h"
+#include "service/labels.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -113,6 +114,22 @@ TEST_F(ConvertTest, AnotherAddressReplacesTheTasks) {
     rollout::AlignWithStored(stored, &wanted);
     EXPECT_EQ(wanted.task().force_update(), count);
   }
+}
+
+// Nodes read each label that may also stand on a container, unless a plugin on the leader reads it.
+TEST_F(ConvertTest, EveryServiceLabelThatNodesReadReplacesTheTasks) {
+  using services::OwnLabel;
+  const pb::ServiceSpec stored = Spec("command: [a]");
+  std::vector<std::string> checked;
+  for (const OwnLabel& label : services::OwnLabels()) {
+    if (label.places != (OwnLabel::kService | OwnLabel::kContainer) || !label.plugin.empty())
+      continue;
+    pb::ServiceSpec wanted = stored;
+    (*wanted.mutable_annotations()->mutable_labels())[checked.emplace_back(label.key)] = "changed";
+    rollout::AlignWithStored(stored, &wanted);
+    EXPECT_EQ(wanted.task().force_update(), 1U) << label.key;
+  }
+  EXPECT_THAT(checked, testing::Contains("swarm.docker-socket"));
 }
 
 TEST_F(ConvertTest, PreStartStepsAreJobsBetweenTheDependenciesAndTheService) {

@@ -24,7 +24,8 @@ inline std::string ServiceLabel(const pb::ServiceSpec& spec, std::string_view na
 inline bool SameLabelsForNodes(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   const auto names = std::to_array<std::string_view>(
       {privileges::kPrivilegedLabel, privileges::kDevicesLabel, privileges::kGpusLabel,
-       privileges::kPublishAddressLabel, kExecutorLabel, reasons::kCheckPortsLabel});
+       privileges::kDockerSocketLabel, privileges::kPublishAddressLabel, kExecutorLabel,
+       reasons::kCheckPortsLabel});
   return std::ranges::all_of(
       names, [&](auto name) { return ServiceLabel(a, name) == ServiceLabel(b, name); });
 }
