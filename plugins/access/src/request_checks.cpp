@@ -132,8 +132,9 @@ Status CheckServiceFields(const Viewpoint& from, const pb::ServiceSpec& spec,
     const bool outlives_run = IsSingleRun(*stored) && !IsSingleRun(spec);
     return CheckFields(from, subject, spec, outlives_run ? nullptr : stored);
   }
-  // A one-off job needs the permission `exec`, because a node that does not know such jobs would
-  // start the command without waiting for a client.
+  // A one-off job normally starts only when a client attaches, and attaching needs the permission
+  // `exec`. A node that does not support such jobs would start the command without a client, so
+  // creating the job needs that permission too.
   if (jobs::IsOneOff(spec)) SWARM_RETURN_IF_ERROR(CheckMayEnter(from));
   if (!IsSingleRun(spec)) return CheckFields(from, subject, spec, nullptr);
   const std::string original = LabelOf(spec.annotations(), jobs::kRunOfLabel);

@@ -40,6 +40,8 @@ Result<Rule> Rule::Parse(std::string_view text) {
   if (rule.grants_.empty()) {
     return in_rule(InvalidRule("it permits nothing; add for example allow=privileged"));
   }
+  // `grants_` holds the permissions listed in `allow=`. From::kGrant refers to another kind of
+  // grant: the caller's credentials, named in `from=grant:NAME`.
   const auto is_for_deployers = [](const auto& grant) {
     return grant.kind && IsForDeployers(*grant.kind);
   };

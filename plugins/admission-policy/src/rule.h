@@ -50,7 +50,7 @@ class Rule {
   From from_ = From::kAnybody;
   // Depending on `from_`: a node ID, a role, a grant's name or a certificate's name.
   std::string caller_name_;
-  std::vector<privileges::Grant> grants_;
+  std::vector<privileges::Grant> grants_;  // the permissions listed in `allow=`
 };
 
 }  // namespace swarm::admission_policy

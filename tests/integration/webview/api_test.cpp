@@ -143,7 +143,7 @@ TEST_F(WebviewTest, RevokingAGrantEndsItsOpenStreams) {
 }
 
 TEST_F(WebviewTest, FailedLoginsAreRecordedWithoutTheirTokens) {
-  // A request without a token is not recorded, because every newly opened page sends one.
+  // A newly opened page has no token yet, so a request without a token is not a failed login.
   EXPECT_EQ(Ask("GET", "/api/overview")->status, 401);
   EXPECT_EQ(StatusWith("swordfish"), 401);
   const std::string text = manager_.GoodCtl({"audit", "--refused", "--format", "json"});

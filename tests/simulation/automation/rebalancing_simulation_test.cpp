@@ -270,7 +270,8 @@ TEST(RebalancingTest, FailingServicesMoveNoHealthyTask) {
     ASSERT_TRUE(world.Until([&] { return world.Running(id).size() == 1; }));
     healthy.insert(world.Running(id)[0]->id);
   }
-  // The scheduler sends tasks that have failed often to the nodes in turn.
+  // The scheduler avoids a node on which a service keeps failing. These services fail on both
+  // nodes, so their tasks go back and forth, and the number of tasks on each node keeps changing.
   constexpr int kFailing = 7;
   for (int i = 0; i < kFailing; ++i) world.AddService("bad" + std::to_string(i), 1);
   for (int round = 0; round < 600; ++round) {

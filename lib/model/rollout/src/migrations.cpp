@@ -23,8 +23,8 @@ namespace {
 
 // Makes migrations wait for the updates of their dependencies. The condition `service_started` is
 // met as soon as an update is stored, so a database's task could otherwise be replaced while the
-// migration runs. The added dependencies are optional, because the user has not asked for a healthy
-// dependency.
+// migration runs. The added needs leave `required` false, so a migration still runs if such an
+// update fails: the user asked only for a started dependency, not for a healthy one.
 void StartMigrationsAfterUpdates(api::ReleasePlan* plan) {
   std::set<std::string> migrations;
   for (const api::ReleasePlan::Step& step : plan->steps()) {

@@ -24,12 +24,19 @@ struct SecurityState {
   friend bool operator==(const SecurityState&, const SecurityState&) = default;
 };
 
-// Selects the UDP packets with this mark for encryption. They are dropped if no SecurityState has
-// the SPI `index`.
+// Tells the kernel what to do with the UDP packets that have these addresses, port and mark.
 struct SecurityPolicy {
-  // The last two kinds apply to all addresses of the family, so `from` and `to` are unspecified.
-  enum class Kind : unsigned char { kEncrypt, kBlockOthers, kRequireOnInput };
+  enum class Kind : unsigned char {
+    // Encrypts outgoing packets. They are dropped if no SecurityState has the SPI `index`.
+    kEncrypt,
+    // Drops the outgoing packets that match no kEncrypt policy.
+    kBlockOthers,
+    // Drops the incoming packets that were not encrypted.
+    kRequireOnInput
+  };
 
+  // For kBlockOthers and kRequireOnInput, both addresses are 0.0.0.0 or ::, which match any address
+  // of their family.
   base::IpAddress from;
   base::IpAddress to;
   std::uint16_t port = 0;  // the destination port
