@@ -69,7 +69,8 @@ class ImageUpdates final : public ComponentLogic {
   // The registries whose last request got no answer.
   std::map<std::string, RaisedFault> unreachable_registries_;
   std::map<std::string, Status> rollout_errors_;  // by service: why its last rollout failed
-  // Services that skip the current digest, but whose kTriedLabel is not written yet.
+  // The services that must not be updated to their tag's current digest, because this plugin was
+  // just enabled (see `switched`). A service leaves the set once its kTriedLabel records that.
   std::set<std::string> skipped_;
   SteadyTime next_request_at_{};
   std::unique_ptr<Timer> timer_;

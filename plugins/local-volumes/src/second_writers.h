@@ -13,7 +13,8 @@
 
 namespace swarm::local_volumes {
 
-// Data that `service` begins to write, and that `other` writes too.
+// A volume or folder that `other` writes, and that `service` would write too once it is created or
+// updated.
 struct Overlap {
   ServicePtr service;
   ServicePtr other;
@@ -22,8 +23,8 @@ struct Overlap {
 };
 // Returns the data that the service writes, except templated data that each task has for itself.
 std::map<std::string, volumes::WrittenData> CommonDataOf(const pb::Service& service);
-// Returns the data that `service` begins to write and that one of `others` writes too. `before` is
-// the stored version of the service, or null.
+// Returns the data that both `service` and one of `others` write. `before` is the stored version of
+// the service, or null. Data that this version already writes is left out.
 std::vector<Overlap> NewOverlaps(const Reader& store, const ServicePtr& service,
                                  const pb::ServiceSpec* before,
                                  const std::vector<ServicePtr>& others);
@@ -45,9 +46,9 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
 // Like WhyRefused, for a writer that is not a task, such as a container of Docker Compose. The
 // nodes must have listed the service's volumes just before, because their lists name such writers.
 std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const ServicePtr& service);
-// Gives a task that is being assigned the label volumes::kStrictWriterLabel, with which it may
-// share a database only within its stack. Services that wrote their data before that rule existed
-// are exempt.
+// Adds volumes::kStrictWriterLabel to a task that is being assigned. The label forbids the task to
+// share a database's files with tasks of other stacks. The task gets no label if its service
+// already wrote the same data before release 0.5.0, which introduced this restriction.
 void MarkStrictWriter(const Reader& store, Task* task);
 // Returns whether the other service, which the deployment removes, must stop first.
 bool MustStopOtherFirst(const Reader& store, const Overlap& overlap);

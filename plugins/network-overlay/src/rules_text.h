@@ -33,11 +33,14 @@ struct Table {
 };
 Table TableOf(const Uplink& uplink);
 
-// Connection tracking timeouts for the tables that choose tasks. Connections that were reset expire
-// soon, because the kernel can track only a limited number. TIME_WAIT keeps its usual timeout: a
-// connection that only the client has closed enters that state once the client has repeated its
-// FIN. Until then it is in CLOSE_WAIT, which gets an hour instead of a minute. A longer timeout
-// would keep too many clients that never close.
+// Connection tracking timeouts for the tables that choose tasks. The kernel can track only a
+// limited number of connections, so a connection that was reset expires after two seconds.
+//
+// A half-closed connection must stay tracked, or the task's late answer would not reach the client.
+// Such a connection is in CLOSE_WAIT, which therefore lasts an hour instead of the usual minute.
+// With more than an hour, too many connections that are never fully closed would pile up. If the
+// client retransmits its FIN, the kernel moves the half-closed connection to TIME_WAIT, so the
+// timeout of that state must not be shortened.
 //
 // With the timeout policy `chosen`, the entry of an unanswered SYN expires before the client
 // retries, which it does after a second. So the client gets another task if a node has just died.

@@ -217,7 +217,7 @@ class Judgement {
   void FindFailure() {
     if (!tasks_.unplaced.empty()) Blame(*tasks_.unplaced.begin());
     // An update that continues after failures completes even if it could not replace some tasks.
-    // Those outdated tasks then count as missing.
+    // It has then given up on those outdated tasks, so they count as missing.
     const bool given_up = service_.update_status().state() == pb::UpdateStatus::COMPLETED;
     const std::uint64_t reached = is_job_ ? counts().completed : counts().running;
     // A global service always counts as lacking tasks: only its failures show which nodes have
@@ -301,8 +301,9 @@ class Judgement {
         now_ - AgeOf(*last) - std::max<std::int64_t>(last->created_at.seconds, 0), 0,
         kCrashLoopSeconds);
     const bool stable = slot.uptime >= kStableSeconds + (slot.recent_failures > 2 ? lifetime : 0);
-    // `done` means that any crash loop is over. The stable task may be older than the failures: its
-    // successors may have failed until a drain was cancelled.
+    // `done` means that any crash loop is over. A stable task ends the loop even if it is older
+    // than the failed tasks. For example, a task keeps serving during a drain while its successors
+    // fail, and then the drain is cancelled.
     const bool done = (slot.recovered && !slot.live) || (stable && !slot.waits);
     if (slot.recent_failures >= loop_threshold && !done) Blame(last, /*in_loop=*/true);
     // While a task of an earlier definition serves the slot, report the pause and not the failure.

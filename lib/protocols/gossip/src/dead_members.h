@@ -1,6 +1,8 @@
-// Decides how long the records of a dead gossip member are still shown, which means reported
-// through ParticipantEvents (participant.h). If only the member's daemon has exited, its tasks keep
-// running, and its machine still refuses or accepts connections.
+// Decides how long the records of a dead gossip member are still *shown*, which means reported
+// through ParticipantEvents (participant.h). Normally they are shown for the duration `patience`
+// after its death. But if only the member's daemon has exited, its tasks keep running. So a member
+// can be *kept*: its records are then shown for as long as its machine answers. A machine answers
+// if it accepts or refuses a connection.
 #pragma once
 
 #include <map>
@@ -30,7 +32,8 @@ class DeadMembers {
   void AddUnconfirmed(const Member& member);
   void NoteAnswer(const std::string& name);
   void Remove(const std::string& name) { entries_.erase(name); }
-  // Returns the dead members whose machines answer, to inform members that have started since.
+  // Returns the dead members whose machines answer. They are reported to other members, because a
+  // member that started after their death does not know them.
   std::vector<Member> Answering() const;
   void OnSecond();
 

@@ -1,4 +1,5 @@
-// The tasks of all nodes among the containers of a manager's engines.
+// Tests that a manager shows the tasks of all nodes as containers, together with the containers of
+// its Docker Engines.
 #include <array>
 
 #include "engines_fixture.h"
@@ -8,7 +9,8 @@ namespace {
 
 using testing::UnorderedElementsAre;
 
-// The parameter says whether db7 is in the pool or is the node's own engine.
+// db7 is the rig's fake Docker Engine. The parameter says whether it is in the engine pool or is
+// the node's own engine.
 class TaskContainersTest : public EnginesFixture,
                            public testing::WithParamInterface<ApiRig::Engine> {
  protected:
