@@ -63,7 +63,7 @@ const char* FaultOf(const proto::MethodDescriptor& method) {
   const sdk::Rules& rules = method.options().GetExtension(sdk::rules);
   const bool writes = rules.effect() == sdk::Rules::WRITES;
   if (rules.role() == sdk::Rules::NO_ROLE || rules.effect() == sdk::Rules::NO_EFFECT)
-    return "does not say who may call it and whether it writes; add such as: option "
+    return "does not say who may call it and whether it writes; add a line such as: option "
            "(swarm.sdk.rules) = { role: ADMIN, effect: READS };";
   if (writes && rules.audit().empty())
     return R"(writes, so its rules need audit: "KIND" for the audit log, or audit: "none")";
@@ -89,7 +89,8 @@ const char* FaultOf(const proto::MethodDescriptor& method) {
 Status CheckRules(const proto::FileDescriptor* file) {
   if (file == nullptr)
     return BadProtocol(
-        "it imports what this swarmd lacks; name all its files after PROTOCOL, and build it "
+        "it imports what this swarmd lacks; list all its .proto files under PROTOCOL in "
+        "CMakeLists.txt, and build it "
         "against this version's SDK");
   for (int i = 0; i < file->message_type_count(); ++i)
     SWARM_RETURN_IF_ERROR(CheckStackFields(*file->message_type(i)));
