@@ -1,4 +1,8 @@
 // The owners of volumes and loaded images, as one state of the store has them.
+//
+// A volume pattern is an Owner::name that stands for the many volumes of a templated mount source.
+// It consists of their common prefix (the fixed part), followed by `*` for any text or by `#` for
+// any text without `_`.
 #pragma once
 
 #include <map>
@@ -13,7 +17,7 @@
 
 namespace swarm::access {
 
-// The longest volume name, and the longest fixed part of a pattern.
+// The longest volume name, and the longest fixed part of a volume pattern.
 inline constexpr std::size_t kLongestName = 255;
 
 struct OwnerEntry {
@@ -28,8 +32,8 @@ struct OwnerEntry {
 
 struct OwnerTable {
   std::map<std::string, OwnerEntry> owners;  // by Owner::name
-  // The names of the volumes or images that exist, and of the volumes that a service mounts. A
-  // pattern is also present while a service's previous spec has it, because a rollback restores
+  // The names of the volumes or images that exist, and of the volumes that a service mounts. The
+  // set also has the volume patterns of each service's previous spec, because a rollback restores
   // that spec unchecked.
   std::set<std::string> present;
 };
@@ -45,9 +49,7 @@ bool MountsVolume(const pb::Mount& mount);
 // Returns the Owner::name of the volume, or pattern of volumes, that this mount source can refer
 // to. `service` is the service's name.
 std::string VolumeNameOf(std::string_view source, std::string_view service);
-// A pattern is an Owner::name that stands for the many volumes of a templated mount source. It
-// consists of their common prefix (the fixed part), followed by `*` for any text or by `#` for any
-// text without `_`.
+// Returns whether `volume` is a volume pattern, as defined at the top of this file.
 bool IsPattern(std::string_view volume);
 std::string_view FixedPart(std::string_view volume);
 bool MayBeSameVolume(std::string_view a, std::string_view b);

@@ -193,8 +193,9 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
                 "stack; remove one of the services, mount the data read-only, or, if this task is "
                 "not a database server, add the label swarm.volumes=shared");
     }
-    // The other task may be about to create a database in empty data, or to open a database that
-    // looked like a backup. Both cases count as new data.
+    // The probe may have come too early. If the data is empty, the other task may be about to
+    // create a database in it. If it has a database, IsSecondWriter took that for an unused backup,
+    // but the other task may be about to open it. In both cases, wait until `other.creates_until`.
     is_new = is_new || !probe.has_files() || probe.database();
     is_empty = is_empty && !probe.has_files();
   }

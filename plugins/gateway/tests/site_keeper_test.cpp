@@ -430,7 +430,7 @@ TEST_F(SiteKeeperTest, AProxyHasAMinuteToReconnectBeforeItsAbsenceIsAnOutage) {
   EXPECT_THAT(Outages(), ElementsAre(HasSubstr("serves no domain")));
 }
 
-TEST_F(SiteKeeperTest, OneOrderServesAcrossLeaderChangesAndARestoredLabel) {
+TEST_F(SiteKeeperTest, AnAcmeCertificateIsReusedAfterALeaderChangeAndARedeployment) {
   ASSERT_TRUE(Enable("").ok());
   Serve("web", "shop.example.com:80,shop.test:80");
   EXPECT_EQ(proxy_->thumbprint.size(), 43u);
@@ -504,7 +504,7 @@ TEST_F(SiteKeeperTest, AnOrderIsRetriedSoonAfterTheHostBecomesReachable) {
 }
 
 // A node of release 0.3 knows only `mesh_port`, and answers with 503 if that is 0.
-TEST_F(SiteKeeperTest, AProtectedSiteIsClosedWhereItsRulesAreUnknownOrWrong) {
+TEST_F(SiteKeeperTest, AProtectedSiteIsClosedIfTheNodeIsTooOldOrTheRuleIsInvalid) {
   for (const std::string allowed : {"192.0.2.1", "office"}) {
     world_.AddService(allowed == "office" ? "wrong" : "right", 1, [&](pb::Service& service) {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();

@@ -55,9 +55,10 @@ struct TaskAddresses {
   // `of_hostname`, the address of the task's hostname. If empty, the task needs no such rule.
   std::string at_gateway = {};
   std::string of_hostname = {};
-  // The subnet of `at_gateway`, if other tasks can reach that address. Those tasks must not reach a
-  // server on another network, so within this subnet only connections from the gateway, which is
-  // `name_server`, are redirected.
+  // The subnet of `at_gateway` if that address is on an overlay network, and otherwise empty.
+  // Connections from other tasks in this subnet are not redirected to `of_hostname`, which may be
+  // on a network that they must not reach. Connections from the subnet's gateway, whose address is
+  // `name_server`, are still redirected.
   std::string neighbours = {};
 };
 

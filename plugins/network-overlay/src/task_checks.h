@@ -25,11 +25,11 @@ struct TaskTarget {
   std::string node;        // the address of the task's node; empty for this node
   std::uint16_t port = 0;  // the port of the routing mesh
   bool for_domain = false;
-  // The probe's destination. For a domain it is sent from the host, like the proxy's requests.
-  // Otherwise it is sent from the switch, which is where the task is chosen.
+  // The probe's destination. For a domain, the probe is sent from the host, like the proxy's
+  // requests. Otherwise it is sent from the switch, where the routing mesh chooses a task.
   std::string address;
   std::uint16_t probed_port = 0;
-  bool lost = false;  // see ReachPeer::lost
+  bool lost = false;  // gossip considers the task's node dead
 
   friend auto operator<=>(const TaskTarget&, const TaskTarget&) = default;
 };
@@ -48,8 +48,9 @@ class TaskChecks {
 
   // Returns the ports with a failing task, by TaskTarget::node. Lost nodes are left out.
   std::map<std::string, std::set<std::uint16_t>> FailingPorts() const;
-  // Returns the ports with an unreachable task on another node. If that node is lost, a refused
-  // connection counts too, because this node is not told when that node's tasks change.
+  // Returns the ports with an unreachable task on another node. A refused connection normally
+  // shows that the path works. If the task's node is lost, a refusal counts as unreachable, because
+  // the task may have ended without gossip reporting it.
   std::set<std::uint16_t> UnreachedPorts() const;
   // Whether domains have tasks, and none of them accepts a connection.
   bool AllDomainsFail() const;

@@ -63,7 +63,7 @@ class HandOverTest : public testing::Test {
   const std::unique_ptr<http::Transport> client_ = http::MakeTransport(*runtime_, {});
 };
 
-TEST_F(HandOverTest, OneEngineGetsABodyOfAnySizeInItsOwnVersion) {
+TEST_F(HandOverTest, AnOlderEngineGetsALargeBodyWithTheApiVersionThatItSupports) {
   Fake& fake = AddEngine(
       "a",
       [](Connection& connection, const Asked& request) {
@@ -75,7 +75,7 @@ TEST_F(HandOverTest, OneEngineGetsABodyOfAnySizeInItsOwnVersion) {
   EXPECT_EQ(fake.Asked().back(), "POST /v1.41/load?q=1");
 }
 
-TEST_F(HandOverTest, OnlyAVersionThatTheEngineHasDroppedIsRaised) {
+TEST_F(HandOverTest, AnOldApiVersionIsReplacedOnlyIfTheEngineRefusesIt) {
   Fake& fake = AddEngine("a", [](Connection& connection, const Asked&) {
     connection.Answer(200, "", "Connection: close\r\n");
   });
