@@ -164,9 +164,12 @@ fuse_session* Mount(const std::string& mount_point, View* view) {
   return session;
 }
 
-// Forks a child that keeps the FUSE connection open. If this process is killed, the kernel then
-// kills the child and restic, and restic does not see all files vanish before it dies. restic
-// cannot hold the connection itself, because no signal interrupts its wait for a FUSE answer.
+// Forks a child that only keeps the FUSE connection open. If this process is killed, the kernel
+// closes its descriptors first, and then kills restic and the child. Without the child, restic's
+// reads would fail in between, and restic could store a snapshot that lacks the unread files.
+//
+// restic must not inherit the descriptor instead. While it waits for a FUSE answer, it cannot die
+// until the connection closes, so it would hang for ever.
 void HoldConnection() {
   const pid_t parent = getpid();
   const pid_t child = fork();

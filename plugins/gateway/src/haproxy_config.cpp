@@ -11,7 +11,8 @@
 namespace swarm::gateway {
 namespace {
 
-static_assert(mesh::kMeshSubnet == "127.76.0.0/15", "the backends have these numbers");
+static_assert(mesh::kMeshSubnet == "127.76.0.0/15",
+              "kSameTask and kAnyTask hard-code addresses in this subnet");
 
 // TLS tickets are off, because nothing rotates their key. Sessions are resumed from the cache.
 constexpr const char* kGlobal = R"(global
@@ -137,7 +138,8 @@ constexpr const char* kRules = R"cfg(
   http-request set-var-fmt(txn.service) :%[var(txn.route),field(3,:)]
   http-request set-var(txn.flags) var(txn.route),field(5,:)
 
-  # A path that any application may read as a protected one must be spelled as that.
+  # An application may treat //admin or /%61dmin as the protected path /admin. Refuse such
+  # spellings if they select another route, because they would bypass the protection.
   acl spelling var(txn.flags) -m sub x
   http-request deny status 400 if spelling { path_len gt 4096 } || spelling { path_reg -i '%[01]|%(?![0-9a-f]{2})' }
   http-request set-var(req.site) var(txn.route),field(2,:) if spelling
@@ -189,7 +191,8 @@ constexpr const char* kHeader = R"(
 )";
 
 constexpr const char* kAnyTask = R"(
-  # The address changes twice a second, and connections to earlier ones are not used again.
+  # Connect to another address of the routing mesh twice a second. HAProxy reuses only connections
+  # to the current address, so it soon stops sending requests to a task that has left the mesh.
   http-request set-var-fmt(req.address) 127.77.%[date(0,ms),div(128000),mod(256)].%[date(0,ms),div(500),mod(256)]
   http-reuse always
 )";

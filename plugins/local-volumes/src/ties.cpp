@@ -113,9 +113,10 @@ bool Ties::IsOnOneNode(const std::string& path) const {
   const NodeProbes& all = ProbesOf(path);
   int with_files = 0;
   for (const auto& [node, probe] : all) {
-    const bool twice =
+    const bool same_folder_as_first_node =
         node != all.begin()->first && volumes::SeeSameFiles(probe, all.begin()->second);
-    if (twice || probe.shared() || probe.state() == FolderProbe::NO_FOLDER) return false;
+    if (same_folder_as_first_node || probe.shared() || probe.state() == FolderProbe::NO_FOLDER)
+      return false;
     if (probe.has_files()) ++with_files;
   }
   return !all.empty() && with_files < 2;
