@@ -147,12 +147,13 @@ Asked AskedByCapability(std::string_view name) {
 }
 
 // A path may mean another folder on the node: templates are expanded there, ".." leads elsewhere,
-// and the kernel stops at a zero byte. Such a path needs the permission to mount any folder.
+// "/srv/." would match the pattern "/srv/*", and the kernel stops at a zero byte. Such a path needs
+// the permission to mount any folder.
 Asked AskedByFolder(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  const bool open = HasTemplate(path) || path.find("/../") != path.npos || path.ends_with("/..") ||
-                    path.find("//") != path.npos || path.find("/./") != path.npos ||
-                    path.find('\0') != path.npos;
+  const std::string parts = path == "/" ? path : path + "/";
+  const bool open = HasTemplate(path) || parts.contains("/../") || parts.contains("/./") ||
+                    parts.contains("//") || path.contains('\0');
   return open ? AnyFolder() : Asked{Kind::kMount, std::move(path)};
 }
 

@@ -155,7 +155,7 @@ TEST(Asked, NamesProfilesExecutorsDriversAndTheViewersSocket) {
 
 TEST(Asked, UnpredictableValuesNeedAGrantWithoutAPattern) {
   for (const std::string& source : Strings{"/srv/{{.Node.Hostname}}", "/srv/../etc", "/srv/..",
-                                           std::string("/srv/..") + '\0'}) {
+                                           "/srv/.", "/srv/./", std::string("/srv/..") + '\0'}) {
     pb::ServiceSpec spec = Plain();
     AddBind(&spec, source);
     const auto asked = AskedBy(spec, nullptr);
