@@ -74,9 +74,11 @@ swarm::Result<std::string> Read(const std::string& path) {
   return out;
 }
 
+int output_error = 0;  // the errno of the last write to the standard output that has failed
+
 void Show(std::string_view out, std::string_view err) {
-  std::fwrite(out.data(), 1, out.size(), stdout);
-  std::fflush(stdout);
+  if (std::fwrite(out.data(), 1, out.size(), stdout) != out.size() || std::fflush(stdout) != 0)
+    output_error = errno;
   std::fwrite(err.data(), 1, err.size(), stderr);
 }
 
@@ -157,5 +159,11 @@ int main(int argc, char** argv) {
   const auto outcome =
       swarm::ctl::RunCtl(std::vector<std::string>(argv + 1, argv + argc), environment);
   Show(outcome.out, outcome.err);
+  // A caller that has closed the pipe or the descriptor does not want the output.
+  if (output_error != 0 && output_error != EPIPE && output_error != EBADF) {
+    Show("", std::string("Error: the command has run, but its output could not be written: ") +
+                 std::strerror(output_error) + "\n");
+    swarm::EndProcess(outcome.exit_code != 0 ? outcome.exit_code : 255);
+  }
   swarm::EndProcess(outcome.exit_code);
 }

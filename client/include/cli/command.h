@@ -32,6 +32,9 @@ class Invocation {
   // answers and the user does not interrupt. `missing`: the error if there is none.
   Status ForEach(const std::string& missing,
                  const std::function<Status(const std::string& argument)>& change);
+  // Like the function above, for the arguments in another order.
+  Status ForEach(const std::vector<std::string>& names, const std::string& missing,
+                 const std::function<Status(const std::string& argument)>& change);
   // How many characters a line of a table may have; 0: any number.
   std::size_t Width() const;
   // The error, to be followed by the command's usage line.

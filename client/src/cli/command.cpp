@@ -57,8 +57,13 @@ Result<std::string> Invocation::OneArgument(std::string_view missing, std::strin
 
 Status Invocation::ForEach(const std::string& missing,
                            const std::function<Status(const std::string& argument)>& change) {
-  if (arguments.empty()) return Misused(missing);
-  for (const std::string& argument : arguments) {
+  return ForEach(arguments, missing, change);
+}
+
+Status Invocation::ForEach(const std::vector<std::string>& names, const std::string& missing,
+                           const std::function<Status(const std::string& argument)>& change) {
+  if (names.empty()) return Misused(missing);
+  for (const std::string& argument : names) {
     Status status = change(argument);
     const bool nobody_answers =
         status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded;

@@ -22,6 +22,7 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "slots/handover.h"
+#include "swarmd/v1/membership.pb.h"
 #include "tasks/task_table.h"
 #include "wait/drain.h"
 
@@ -273,8 +274,24 @@ std::string RoleWarning(Client& client, const pb::Node& node, pb::NodeRole role)
          (role == pb::MANAGER ? "demote " : "promote ") + name + "`";
 }
 
+// Returns the command's arguments, with the node that answers the command last. That node cannot
+// demote other nodes once it is a worker.
+std::vector<std::string> AnsweringNodeLast(Invocation& run) {
+  std::vector<std::string> names = run.arguments;
+  if (names.size() < 2) return names;
+  const auto own = run.client.CallService<swarmd::v1::MembershipResponse>(
+      "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
+  if (!own.ok()) return names;
+  std::ranges::stable_partition(names, [&](const std::string& name) {
+    const Result<pb::Node> node = FindNode(run.client, name);
+    return !node.ok() || node->id() != own->node_id();
+  });
+  return names;
+}
+
 Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
-  return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
+  const auto names = role == pb::WORKER ? AnsweringNodeLast(run) : run.arguments;
+  return run.ForEach(names, "missing node ID", [&](const std::string& text) -> Status {
     return WithNewestVersion([&]() -> Status {
       SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
       if (node.spec().desired_role() == role) {

@@ -136,6 +136,24 @@ TEST(MembershipTest, ANodeJoinsAndLeavesInBothRoles) {
   second.GoodCtl({"--timeout", "20s", "service", "create", "--name", "db", "--image", "db"});
 }
 
+TEST(MembershipTest, AManagerDemotesItselfAndAnotherManagerWithOneCommand) {
+  LocalNode first;
+  LocalNode second;
+  LocalNode third;
+  ASSERT_TRUE(first.Launch() && second.Launch() && third.Launch());
+  const std::string own = IdIn(first.GoodCtl({"init"}));
+  const Words join = first.JoinLine("manager");
+  const std::string other = IdIn(second.GoodCtl(join));
+  third.GoodCtl(join);
+  first.GoodCtl({"node", "demote", own, other});
+  for (const std::string& id : {own, other}) {
+    EXPECT_TRUE(Eventually([&] {
+      const Finished shown = third.Ctl({"node", "inspect", id, "--format", "json"});
+      return shown.code == 0 && !shown.out.contains("MANAGER");
+    }));
+  }
+}
+
 TEST(MembershipTest, ARemovedManagerStartsWithoutAClusterAndJoinsAgain) {
   LocalNode first;
   LocalNode second;
@@ -365,6 +383,16 @@ TEST(DefaultsTest, AnUnprivilegedNodeCreatesACluster) {
       << node.log();
   node.GoodCtl({"init"});
   EXPECT_THAT(node.GoodCtl({"node", "ls"}), HasSubstr("READY"));
+}
+
+TEST(DefaultsTest, ACommandFailsIfItsOutputDoesNotFitOnTheDisk) {
+  const auto redirected = [](const std::string& how) {
+    return Execute({"sh", "-c", R"("$0" --version )" + how, BuildDirectory() + "/bin/swarmctl"});
+  };
+  const Finished full = redirected("> /dev/full");
+  EXPECT_EQ(full.code, 255);
+  EXPECT_THAT(full.err, HasSubstr("output could not be written: No space left on device"));
+  EXPECT_EQ(redirected(">&-").code, 0);
 }
 
 TEST(DefaultsTest, BothProgramsPrintTheSameVersion) {
