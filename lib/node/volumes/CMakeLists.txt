@@ -1,7 +1,7 @@
 # The labels, rules and stored records of local volumes, and the interface that executors offer.
 add_library(swarm_volume_roles INTERFACE)
 target_include_directories(swarm_volume_roles INTERFACE include)
-target_link_libraries(swarm_volume_roles INTERFACE swarm::core swarm::api swarm_service_data)
+target_link_libraries(swarm_volume_roles INTERFACE swarm::core swarm::api swarm_project_labels swarm_service_data)
 
 # pause_record.h, image_files.h and file_list.h alone, for programs without the core.
 add_library(swarm_pause_record INTERFACE)
