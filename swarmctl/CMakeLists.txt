@@ -10,7 +10,7 @@ target_include_directories(swarm_ctl PUBLIC src)
 target_include_directories(swarm_ctl SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 target_link_libraries(swarm_ctl PUBLIC swarm_client swarm_cfssl swarm_changes swarm_base swarm_pki
-  swarm_access_roles swarm_network_report swarm_rollout swarm_spec swarm_task_counts swarm_task_output swarm_template swarm_validation swarm_volume_roles
+  swarm_access_roles swarm_network_report swarm_rollout swarm_spec swarm_task_counts swarm_task_output swarm_template swarm_validation swarm_volume_verdicts
   PRIVATE swarm_admission_servers swarm_backup_file swarm_conditions swarm_core_internal swarm_domains swarm_fields swarm_plugin_list swarm_privileges swarm_registry swarm_supervisor swarm_wal
           PkgConfig::absl_strings PkgConfig::archive yaml-cpp::yaml-cpp swarm_warnings)
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")

@@ -90,8 +90,7 @@ Status CheckRules(const proto::FileDescriptor* file) {
   if (file == nullptr)
     return BadProtocol(
         "it imports what this swarmd lacks; list all its .proto files under PROTOCOL in "
-        "CMakeLists.txt, and build it "
-        "against this version's SDK");
+        "CMakeLists.txt, and build it against this version's SDK");
   for (int i = 0; i < file->message_type_count(); ++i)
     SWARM_RETURN_IF_ERROR(CheckStackFields(*file->message_type(i)));
   for (int s = 0; s < file->service_count(); ++s) {

@@ -3,6 +3,10 @@ add_library(swarm_volume_roles INTERFACE)
 target_include_directories(swarm_volume_roles INTERFACE include)
 target_link_libraries(swarm_volume_roles INTERFACE swarm::core swarm::api swarm_project_labels swarm_service_data)
 
+# verdicts.h: for the programs and plugins that show the state of services.
+add_library(swarm_volume_verdicts INTERFACE)
+target_link_libraries(swarm_volume_verdicts INTERFACE swarm_volume_roles swarm_jobs swarm_task_counts)
+
 # pause_record.h, image_files.h and file_list.h alone, for programs without the core.
 add_library(swarm_pause_record INTERFACE)
 target_include_directories(swarm_pause_record INTERFACE include)

@@ -6,7 +6,6 @@
 #include "coverage.h"
 #include "jobs/one_off.h"
 #include "service_data/labels.h"
-#include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::backup {

@@ -17,7 +17,6 @@
 #include "reasons/reasons.h"
 #include "second_writers.h"
 #include "service_data/labels.h"
-#include "volumes/labels.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::local_volumes {

@@ -13,7 +13,6 @@
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
-#include "volumes/labels.h"
 #include "volumes/writers.h"
 
 namespace swarm::local_volumes {

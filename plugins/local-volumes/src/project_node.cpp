@@ -19,7 +19,6 @@
 #include "service/validation.h"
 #include "service_data/labels.h"
 #include "swarm/times.h"
-#include "volumes/labels.h"
 #include "volumes/ties.h"
 
 namespace swarm::local_volumes {

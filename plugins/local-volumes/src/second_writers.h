@@ -8,7 +8,6 @@
 
 #include "constraint/affinity.h"
 #include "tie_cache.h"
-#include "volumes/labels.h"
 #include "volumes/writers.h"
 
 namespace swarm::local_volumes {

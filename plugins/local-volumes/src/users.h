@@ -52,7 +52,7 @@ bool WouldUse(const Task& task, const std::vector<VolumeMount>& mounts, const Co
 // Returns a task like those that the service would have in this slot.
 Task ExampleTask(const ServicePtr& service, std::uint64_t slot);
 
-// Validates the labels that volumes/labels.h defines.
+// Validates the labels swarm.volumes and swarm.volumes.near.
 Status CheckLabels(const pb::ServiceSpec& spec);
 Status CheckMountCount(const pb::ServiceSpec& spec);
 // Returns "" if the label is absent.

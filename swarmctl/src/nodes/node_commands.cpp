@@ -15,6 +15,7 @@
 #include "manager/label_check.h"
 #include "manager/resolve.h"
 #include "monitoring/usage.h"
+#include "nodes/answering_node.h"
 #include "nodes/engine_reasons.h"
 #include "nodes/node_data.h"
 #include "nodes/node_summary.h"
@@ -22,7 +23,6 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "slots/handover.h"
-#include "swarmd/v1/membership.pb.h"
 #include "tasks/task_table.h"
 #include "wait/drain.h"
 
@@ -279,12 +279,9 @@ std::string RoleWarning(Client& client, const pb::Node& node, pb::NodeRole role)
 std::vector<std::string> AnsweringNodeLast(Invocation& run) {
   std::vector<std::string> names = run.arguments;
   if (names.size() < 2) return names;
-  const auto own = run.client.CallService<swarmd::v1::MembershipResponse>(
-      "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
-  if (!own.ok()) return names;
   std::ranges::stable_partition(names, [&](const std::string& name) {
     const Result<pb::Node> node = FindNode(run.client, name);
-    return !node.ok() || node->id() != own->node_id();
+    return !node.ok() || !IsAnsweringNode(run, *node);
   });
   return names;
 }

@@ -16,12 +16,12 @@
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
 #include "manager/resolve.h"
+#include "nodes/answering_node.h"
 #include "nodes/engine_reasons.h"
 #include "nodes/node_data.h"
 #include "nodes/node_summary.h"
 #include "output/words.h"
 #include "storage/volume_transfers.h"
-#include "swarmd/v1/membership.pb.h"
 #include "wait/drain.h"
 #include "wait/pacer.h"
 
@@ -157,13 +157,7 @@ class Retirement {
   }
 
   bool IsOnlyWayToCluster() {
-    const std::string socket = run_.flags.String("socket");
-    if (Split(socket, ',').size() > 1) return false;
-    const auto there = run_.client.CallService<swarmd::v1::MembershipResponse>(
-        "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
-    // Only a control socket answers GetMembership. For a TCP connection, compare the addresses.
-    return there.ok() ? there->node_id() == node_.id()
-                      : socket == "tcp://" + node_.manager_status().addr();
+    return Split(run_.flags.String("socket"), ',').size() <= 1 && IsAnsweringNode(run_, node_);
   }
 
   Status ReadData() {

@@ -185,8 +185,8 @@ class Planner {
   }
 
   // Turns a bridge network into an overlay network. Under Compose, a bridge network connects all
-  // its services, and across nodes only an overlay does that. It only warns if the keys have Docker
-  // Swarm's meaning, or if no node supports overlays.
+  // its services, and across nodes only an overlay does that. If the stack does not follow
+  // Compose's rules, or no node supports overlays, this function keeps the driver and warns.
   pb::NetworkSpec ForCluster(const std::string& where, pb::NetworkSpec spec) {
     if (spec.driver_config().name() != "bridge") return spec;
     const auto lacks_overlay = [](const pb::Node& node) {

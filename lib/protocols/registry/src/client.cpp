@@ -51,7 +51,7 @@ Status ErrorOf(int status, bool anonymous = false, const std::string& reason = "
       return {Code::kResourceExhausted, "it limits the rate of requests" + reason};
     default:
       // Any other 4xx status means that the registry works but refuses this request, as Harbor does
-      // with 412 for a blocked image. Only 408 (timeout) and the 5xx statuses are temporary.
+      // with 412 for a blocked image. Of the remaining statuses, only 408 and 5xx are temporary.
       return {status < 500 && status != 408 ? Code::kFailedPrecondition : Code::kUnavailable,
               "the registry answered with HTTP status " + std::to_string(status) + reason};
   }

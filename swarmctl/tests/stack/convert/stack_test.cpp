@@ -117,7 +117,7 @@ TEST_F(ConvertTest, AnotherAddressReplacesTheTasks) {
 }
 
 // Nodes read each label that may also stand on a container, unless a plugin on the leader reads it.
-TEST_F(ConvertTest, EveryServiceLabelThatNodesReadReplacesTheTasks) {
+TEST_F(ConvertTest, ChangingALabelForServicesOrContainersReplacesTheTasks) {
   using services::OwnLabel;
   const pb::ServiceSpec stored = Spec("command: [a]");
   std::vector<std::string> checked;
