@@ -14,7 +14,6 @@
 #include "slots/handover.h"
 #include "template/expand.h"
 #include "text/utf8.h"
-#include "volumes/labels.h"
 #include "volumes/task_mounts.h"
 #include "volumes/ties.h"
 
