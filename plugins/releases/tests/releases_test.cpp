@@ -333,10 +333,11 @@ TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
   const Release failed = release_with("new");
   rollout::Services stored;
   *stored.Add()->mutable_spec() = failed.services().at("s_db").spec();
-  EXPECT_THAT(rollout::PlanRollback(target, {stored}).value().warnings,
-              ElementsAre(testing::HasSubstr("`swarmctl volume copy old new --replace --stop`")));
+  EXPECT_THAT(
+      rollout::PlanRollback(target, {stored}).value().warnings,
+      ElementsAre(testing::EndsWith("returns from new to old, so new will lack later writes")));
   EXPECT_THAT(rollout::RollbackSummary(target, &failed, true),
-              testing::EndsWith("; s_db mounts its earlier data again"));
+              testing::EndsWith("; s_db has its earlier mounts again"));
   EXPECT_THAT(rollout::RollbackSummary(target, &target, true),
               testing::HasSubstr("no volume was changed"));
 }

@@ -71,7 +71,9 @@ bool WriteSameData(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
 
 // Returns a warning for each writable mount whose source differs between `now` and `then`, the
 // specification that the rollback restores. A rollback copies no data, so the present source misses
-// all later writes, and is outdated when a deployment mounts it again.
+// all later writes, and is outdated when a deployment mounts it again. The warning suggests no
+// copy: specifications do not show whether that source has the only data, or belongs to another
+// service.
 std::vector<std::string> ReturningMounts(const pb::ServiceSpec& now, const pb::ServiceSpec& then) {
   const auto holds_data = [](const pb::Mount& mount) {
     return !mount.readonly() && !mount.source().empty();
@@ -86,12 +88,6 @@ std::vector<std::string> ReturningMounts(const pb::ServiceSpec& now, const pb::S
     out.push_back(absl::StrCat("service ", now.annotations().name(), ": ", from.target(),
                                " returns from ", from.source(), " to ", to->source(), ", so ",
                                from.source(), " will lack later writes"));
-    if (from.type() == pb::Mount::VOLUME) {
-      absl::StrAppend(&out.back(),
-                      "; before you deploy that volume again, you can replace its files with "
-                      "`swarmctl volume copy ",
-                      to->source(), " ", from.source(), " --replace --stop`");
-    }
   }
   return out;
 }
@@ -269,7 +265,7 @@ std::string RollbackSummary(const Release& target, const Release* undone, bool w
     const auto then = target.services().find(name);
     if (!RanOnce(*service) && then != target.services().end() &&
         !ReturningMounts(service->spec(), then->second.spec()).empty())
-      absl::StrAppend(&remarks, "; ", name, " mounts its earlier data again");
+      absl::StrAppend(&remarks, "; ", name, " has its earlier mounts again");
     if (then != target.services().end() && RanOnce(then->second) &&
         !jobs::RunsOnce(then->second.spec()) && KeepsRunning(service->spec()))
       absl::StrAppend(&remarks, "; ", name, " is a one-off service again");
