@@ -9,6 +9,7 @@
 #include "planned_writes.h"
 #include "registry/login.h"
 #include "reviewed_write.h"
+#include "service/removed_objects.h"
 #include "service/version.h"
 #include "service_checks.h"
 #include "service_methods.h"
@@ -63,10 +64,26 @@ Status CheckChange(const pb::ServiceSpec& from, const pb::ServiceSpec& to, const
   return Status::Ok();
 }
 
-Status RollBack(const Backend& backend, pb::Service* service) {
-  if (!service->has_previous_spec()) {
-    return Precondition("service " + service->id() + " does not have a previous spec");
+// The previous specification was checked when it was stored, but it has neither kept its objects
+// from being removed nor reserved its ports. SwarmKit does not check it again, and so replaces
+// working tasks with tasks that can never start.
+Status CheckPreviousSpec(const pb::Service& service, const Reader& reader) {
+  if (!service.has_previous_spec()) {
+    return Precondition("service " + service.id() + " does not have a previous spec");
   }
+  const pb::ServiceSpec& previous = service.previous_spec();
+  if (const std::string removed = services::FirstRemovedObject(previous, reader);
+      !removed.empty()) {
+    return Precondition("service " + previous.annotations().name() +
+                        " cannot return to its previous version, because " + removed +
+                        " has been removed since; deploy that version again");
+  }
+  if (Same(previous.endpoint(), service.spec().endpoint())) return Status::Ok();
+  return CheckPortConflicts(previous, service.id(), reader);
+}
+
+Status RollBack(const Backend& backend, const Reader& reader, pb::Service* service) {
+  SWARM_RETURN_IF_ERROR(CheckPreviousSpec(*service, reader));
   services::SwapVersions(service);
   auto* update = service->mutable_update_status();
   update->Clear();
@@ -103,7 +120,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   auto service = std::make_shared<pb::Service>(*stored);
   *service->mutable_meta()->mutable_version() = request.service_version();
   if (request.rollback() == Request::PREVIOUS) {
-    SWARM_RETURN_IF_ERROR(RollBack(backend, service.get()));
+    SWARM_RETURN_IF_ERROR(RollBack(backend, tx, service.get()));
   } else {
     services::BeginVersion(request.spec(), service.get());
     DropLoginOfOtherRegistry(stored->spec(), service->mutable_spec());
@@ -129,7 +146,8 @@ void AttemptUpdate(Call call, std::shared_ptr<const Request> request, ReviewPtr 
   const auto context = call.context;
   TransactObject<pb::Service>(
       std::move(call),
-      [backend, context, review, request = std::move(request)](Transaction& tx) {
+      [backend, context, review = std::move(review),
+       request = std::move(request)](Transaction& tx) {
         return ChangeService(*backend, *request, context.get(), *review, tx);
       },
       [](ServicePtr service) {

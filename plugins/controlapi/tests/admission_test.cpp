@@ -171,6 +171,39 @@ TEST_F(AdmissionTest, ARollbackIsCheckedWithThePreviousSpec) {
   EXPECT_TRUE(Update(*forward, WithImage("bad"), true).ok());
 }
 
+TEST_F(AdmissionTest, ARollbackIsRefusedIfThePreviousSpecCanNoLongerRun) {
+  int count = 0;
+  const auto roll_back_to = [&](const pb::ServiceSpec& previous) {
+    pb::Service service;
+    service.set_id("id-" + std::to_string(++count));
+    *service.mutable_spec() = ASpec("web" + std::to_string(count));
+    *service.mutable_previous_spec() = previous;
+    *service.mutable_previous_spec()->mutable_annotations() = service.spec().annotations();
+    Put(service);
+    return Update(*Stored<pb::Service>(service.id()), service.spec(), true).status().message();
+  };
+  pb::ServiceSpec with_secret = ASpec("web");
+  auto& secret = *with_secret.mutable_task()->mutable_container()->add_secrets();
+  secret.set_secret_id("gone");
+  secret.set_secret_name("password");
+  EXPECT_EQ(roll_back_to(with_secret),
+            "service web1 cannot return to its previous version, because secret password has been "
+            "removed since; deploy that version again");
+
+  pb::ServiceSpec with_network = ASpec("web");
+  with_network.mutable_task()->add_networks()->set_target("gone");
+  EXPECT_TRUE(roll_back_to(with_network).contains("network gone has been removed"));
+
+  pb::Service other;
+  other.set_id("other-id");
+  *other.mutable_spec() = ASpec("other");
+  pb::PortConfig& port = *other.mutable_spec()->mutable_endpoint()->add_ports();
+  port.set_target_port(80);
+  port.set_published_port(8080);
+  Put(other);
+  EXPECT_TRUE(roll_back_to(other.spec()).contains("'8080' is already in use by service 'other'"));
+}
+
 TEST_F(AdmissionTest, PluginsAreToldTheCaller) {
   caller_ = std::make_shared<fakes::RemoteCall>();
   const auto created = Create(WithImage("good"));

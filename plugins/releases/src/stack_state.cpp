@@ -6,6 +6,7 @@
 
 #include "records.h"
 #include "rollout/rollout.h"
+#include "service/removed_objects.h"
 
 namespace swarm::releases {
 namespace {
@@ -15,21 +16,6 @@ bool HasService(const Recorder& recorder, const std::string& name, const std::st
   const auto found = recorder.services().find(name);
   return found != recorder.services().end() && found->second->id() == id &&
          found->second->spec_version().index() == spec_version;
-}
-
-// Names the first network, secret or config of `spec` that no longer exists. Returns "" if all
-// exist.
-std::string FirstRemovedObject(const pb::ServiceSpec& spec, const Reader& store) {
-  for (const auto& use : spec.task().networks()) {
-    if (!store.Get<pb::Network>(use.target())) return "network " + use.target();
-  }
-  for (const auto& use : spec.task().container().secrets()) {
-    if (!store.Get<pb::Secret>(use.secret_id())) return "secret " + use.secret_name();
-  }
-  for (const auto& use : spec.task().container().configs()) {
-    if (!store.Get<pb::Config>(use.config_id())) return "config " + use.config_name();
-  }
-  return "";
 }
 
 validation::Request WritesOf(const rollout::ServicePlan& plan) {
@@ -121,7 +107,8 @@ Result<PlannedRollback> PlanStackRollback(const api::Release& target, const Reco
   SWARM_ASSIGN_OR_RETURN(const rollout::ServicePlan plan, rollout::PlanRollback(target, facts));
   if (!plan.errors.empty()) return Status(Code::kFailedPrecondition, plan.errors.front());
   for (const rollout::ServiceStep& step : plan.services) {
-    if (const std::string removed = FirstRemovedObject(step.spec, store); !removed.empty())
+    if (const std::string removed = services::FirstRemovedObject(step.spec, store);
+        !removed.empty())
       return Status(Code::kFailedPrecondition,
                     removed + " has been removed since; deploy that version again from its files")
           .WithContext(step.where);
