@@ -423,6 +423,18 @@ TEST_F(WaitTest, StandsAManagerThatIsAwayForAWhile) {
   EXPECT_NE(Create({}).err.find("Error: no leader"), std::string::npos);
 }
 
+TEST_F(WaitTest, ContinuesWhileTheManagersBrieflyLackAMajority) {
+  looks_ = {Seen(kTwo, {kFirstRuns, kSecondRuns})};
+  const auto answer = manager_->answers["GetService"];
+  int calls = 0;
+  manager_->answers["GetService"] = [&calls, answer](const Payload& request) -> Result<Payload> {
+    if (++calls >= 5) return answer(request);
+    return Status(Code::kUnknown, "The swarm does not have a leader.", Cause::kNoLeader);
+  };
+  const Outcome outcome = Create({});
+  EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+}
+
 TEST_F(WaitTest, RemovalWaitsUntilNothingRuns) {
   Answer("RemoveService", pb::RemoveServiceResponse());
   looks_ = {Seen(kTwo, {kFirstRuns, kSecondRuns}), Seen(kTwo, {kFirstRuns}), Seen(kTwo, {})};

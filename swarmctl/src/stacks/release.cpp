@@ -149,7 +149,7 @@ Result<bool> ReleaseRun::Watch(const std::string& id) {
     begun_.reset();
     return false;
   }
-  if (!end.ok() && IsUnanswered(end.status())) {
+  if (!end.ok() && (IsUnanswered(end.status()) || end.status().cause() == Cause::kNoLeader)) {
     const bool may_undo =
         end.status().code() == Code::kCancelled && target_ == 0 && begun_->created();
     return end.status().WithMessage(absl::StrCat(

@@ -16,7 +16,8 @@ Status Pacer::Tolerate(const Status& error) {
   // The managers may be electing a leader, or one may be restarting.
   constexpr Duration kMaxUnreachableTime = std::chrono::minutes(1);
   SWARM_RETURN_IF_ERROR(CheckTimeout());
-  if (error.code() != Code::kUnavailable) return error;
+  // A manager that lacks a majority answers with the code kUnknown, as in SwarmKit.
+  if (error.code() != Code::kUnavailable && error.cause() != Cause::kNoLeader) return error;
   const SteadyTime now = run_.environment.steady();
   if (!unreachable_since_) unreachable_since_ = now;
   return now - *unreachable_since_ > kMaxUnreachableTime ? error : Status::Ok();
