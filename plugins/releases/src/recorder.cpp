@@ -49,6 +49,13 @@ bool WasRolledBack(const pb::Service& service) {
                                           state == pb::UpdateStatus::ROLLBACK_COMPLETED);
 }
 
+// Returns whether the orchestrator completes the service's update only if the new tasks work. A new
+// service has no update.
+bool IsJudgedByItsUpdate(const pb::Service& service) {
+  return service.has_previous_spec() &&
+         service.spec().update().failure_action() != pb::UpdateConfig::CONTINUE;
+}
+
 // Makes the release's entry for a service. The image digest is copied from `earlier` if the task
 // specification is unchanged.
 api::ReleasedService Released(const pb::Service& service, const Release& earlier) {
@@ -197,7 +204,12 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
   }
   if (newest_.number() != 0) {
     AbandonPendingWrites();
-    if (newest_.state() == Release::DEPLOYING) SetState(Release::SUPERSEDED, "");
+    // `service update --wait` may return before kSettle has passed. If the next release follows at
+    // once and fails, its rollback must not undo that update too.
+    const bool has_succeeded = newest_.origin() == Release::UPDATE && !has_rollout_ &&
+                               health_ == Health::kHealthy && !has_unproven_tasks_;
+    if (newest_.state() == Release::DEPLOYING)
+      SetState(has_succeeded ? Release::CONVERGED : Release::SUPERSEDED, "");
     if (unsaved_) superseded_.push_back(std::move(newest_));
   }
   newest_ = std::move(next);
@@ -352,6 +364,7 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
   ignored.insert(newest_.to_remove().begin(), newest_.to_remove().end());
   Health out = Health::kHealthy;
   failing_.clear();
+  has_unproven_tasks_ = false;
   for (const auto& [name, service] : services_) {
     api::ReleasedService& recorded = (*newest_.mutable_services())[name];
     const auto found = verdicts.find(service->id());
@@ -379,6 +392,7 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
     if (ignored.contains(name) || recorded.was_failing() || (job && !recorded.changed()) ||
         jobs::RunsOnlyOnSchedule(service->spec()))
       continue;
+    if (recorded.changed() && !IsJudgedByItsUpdate(*service)) has_unproven_tasks_ = true;
     if (fails) {
       if (out != Health::kFailing)
         failure_reason_ = "service " + name + ": " + found->second.reason;

@@ -89,6 +89,8 @@ class Recorder {
   // The names of the services that were failing at the last call of Assess.
   std::set<std::string> failing_;
   Health health_ = Health::kUnderWay;
+  // Whether the newest release has started tasks that no rolling update has judged.
+  bool has_unproven_tasks_ = false;
   WallTime health_since_;
   std::string failure_reason_;  // the reason, if `health_` is kFailing
 };

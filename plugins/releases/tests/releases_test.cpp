@@ -115,6 +115,28 @@ TEST_F(RecorderTest, AReleaseEndsWithoutItsClientAndAcrossLeaders) {
   EXPECT_THAT(After(1min), ElementsAre("DEPLOY CONVERGED"));
 }
 
+TEST_F(RecorderTest, ACompletedUpdateConvergesEvenIfTheNextReleaseFollowsAtOnce) {
+  Write("a", "1");
+  EXPECT_THAT(After(3s), ElementsAre("UPDATE CONVERGED"));
+  Write("a", "2");
+  After(0s);
+  Begin({"a"});
+  EXPECT_THAT(After(0s), ElementsAre("UPDATE CONVERGED", "UPDATE CONVERGED", "DEPLOY DEPLOYING"));
+}
+
+TEST_F(RecorderTest, AnUpdateUnderWayAndAServiceThatHasJustStartedAreSuperseded) {
+  Write("a", "1", State::kUpdating);
+  After(0s);
+  pb::Service created;
+  created.set_id("b");
+  Store("b", created, "bob");
+  Become("a", State::kRunning);
+  Become("b", State::kRunning);
+  After(0s);
+  Begin({"a"});
+  EXPECT_THAT(After(0s), ElementsAre("UPDATE SUPERSEDED", "UPDATE SUPERSEDED", "DEPLOY DEPLOYING"));
+}
+
 TEST_F(RecorderTest, AKilledClientLeavesAnInterruptedRelease) {
   Begin({"a", "b"});
   Write("a", "1", State::kStarting);
