@@ -115,6 +115,28 @@ TEST_F(RecorderTest, AReleaseEndsWithoutItsClientAndAcrossLeaders) {
   EXPECT_THAT(After(1min), ElementsAre("DEPLOY CONVERGED"));
 }
 
+TEST_F(RecorderTest, ACompletedUpdateConvergesEvenIfTheNextReleaseFollowsAtOnce) {
+  Write("a", "1");
+  EXPECT_THAT(After(3s), ElementsAre("UPDATE CONVERGED"));
+  Write("a", "2");
+  After(0s);
+  Begin({"a"});
+  EXPECT_THAT(After(0s), ElementsAre("UPDATE CONVERGED", "UPDATE CONVERGED", "DEPLOY DEPLOYING"));
+}
+
+TEST_F(RecorderTest, AnUpdateUnderWayAndAServiceThatHasJustStartedAreSuperseded) {
+  Write("a", "1", State::kUpdating);
+  After(0s);
+  pb::Service created;
+  created.set_id("b");
+  Store("b", created, "bob");
+  Become("a", State::kRunning);
+  Become("b", State::kRunning);
+  After(0s);
+  Begin({"a"});
+  EXPECT_THAT(After(0s), ElementsAre("UPDATE SUPERSEDED", "UPDATE SUPERSEDED", "DEPLOY DEPLOYING"));
+}
+
 TEST_F(RecorderTest, AKilledClientLeavesAnInterruptedRelease) {
   Begin({"a", "b"});
   Write("a", "1", State::kStarting);
@@ -333,10 +355,11 @@ TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
   const Release failed = release_with("new");
   rollout::Services stored;
   *stored.Add()->mutable_spec() = failed.services().at("s_db").spec();
-  EXPECT_THAT(rollout::PlanRollback(target, {stored}).value().warnings,
-              ElementsAre(testing::HasSubstr("`swarmctl volume copy old new --replace --stop`")));
+  EXPECT_THAT(
+      rollout::PlanRollback(target, {stored}).value().warnings,
+      ElementsAre(testing::EndsWith("returns from new to old, so new will lack later writes")));
   EXPECT_THAT(rollout::RollbackSummary(target, &failed, true),
-              testing::EndsWith("; s_db mounts its earlier data again"));
+              testing::EndsWith("; s_db has its earlier mounts again"));
   EXPECT_THAT(rollout::RollbackSummary(target, &target, true),
               testing::HasSubstr("no volume was changed"));
 }
