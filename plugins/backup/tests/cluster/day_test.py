@@ -74,7 +74,9 @@ class NightTest(BackupRig):
     def follow_schedule(self):
         self.label("swarm.backup.schedule=* * * * *")
         until(lambda: "good_at" in self.coverage()["shop_b"].get("status", {}).get("verified", {}), 240)
-        self.assertNotIn("saved", self.coverage()["(cluster)"].get("status", {}))
+        self.assertNotIn("saved", self.coverage()["shop_c"].get("status", {}))
+        # The label was a release, so the volume's first backup has also saved the state.
+        self.assertIn("good_at", self.coverage()["(cluster)"]["status"]["saved"])
         metrics = ["curl", "-s", f"10.77.0.{self.leader()}:9323/metrics"]
         until(lambda: b'volume="shop_a"} 1' in subprocess.check_output(metrics))
         os.rename("store", "away")
