@@ -71,6 +71,18 @@ class FolderExchange {
     // If one side lacks a folder on the path, that folder is swapped as a whole.
     for (const std::string& name : part_) {
       if (!IsRealFolder(fresh.Path()) || !IsRealFolder(old.Path())) break;
+      // A database's files refer to each other and to its log, so they must all be from one
+      // instant.
+      if (IsDatabaseFolder(old.Path()) || IsDatabaseFolder(fresh.Path())) {
+        return OutcomePacket(
+            Code::kFailedPrecondition,
+            "the path is within a database's folder, and restoring only a part of that folder "
+            "would "
+            "corrupt the database\nhint: leave out --path. To copy single tables, restore into a "
+            "new "
+            "volume with --as, and start a second server there. `swarmctl backup export --path` "
+            "exports a single file");
+      }
       for (Place* place : {&fresh, &old})
         *place = {base::Fd(open(place->Path().c_str(), kOpenSubfolder)), name};
     }

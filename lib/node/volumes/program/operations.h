@@ -39,6 +39,8 @@ std::string RunInChild(const std::function<void()>& work, Deadline deadline = De
 void RequireRoom(int folder, std::uint64_t bytes);
 std::uint64_t DiskBytesOf(std::span<const std::string> folders);
 bool HasMountBelow(const std::filesystem::path& path);
+// Returns whether this is the data folder of PostgreSQL, MySQL, MariaDB or MongoDB.
+bool IsDatabaseFolder(const std::filesystem::path& folder);
 void DeleteTree(const std::string& path);
 
 // Takes a snapshot of the folders `sources`, and keeps it until swarmd ends the operation. If

@@ -104,8 +104,7 @@ std::string ContentFlags(const fs::path& root, std::vector<fs::path>* databases)
   for (std::size_t next = 0; next < folders.size(); ++next) {
     const auto [folder, depth] = folders[next];
     if (has_files && depth > kDeepestDatabase) break;
-    const fs::path& path = folder;
-    if (std::ranges::any_of(kDatabaseFiles, [&path](auto name) { return Has(path, name); })) {
+    if (IsDatabaseFolder(folder)) {
       databases->push_back(folder);
       has_files = true;
       continue;
@@ -163,6 +162,10 @@ std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* 
 }
 
 }  // namespace
+
+bool IsDatabaseFolder(const fs::path& folder) {
+  return std::ranges::any_of(kDatabaseFiles, [&folder](auto name) { return Has(folder, name); });
+}
 
 void ProbeFolders() {
   std::string boot_id;

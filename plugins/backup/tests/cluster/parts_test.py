@@ -91,6 +91,20 @@ class FilesTest(Rig):
         exported = self.attempt("backup", "export", "shop_a", "-", "--path", "app.db")
         self.assertIn(b"app.db-wal", exported.stderr)
 
+    def refuse_a_part_of_a_servers_folder(self):
+        self.inside("mkdir -p /a/pg/base; echo 15 > /a/pg/PG_VERSION; echo saved > /a/pg/base/table")
+        self.ctl("backup", "run", "shop_a")
+        self.inside("echo newer > /a/pg/base/table")
+        tasks = self.ctl("service", "ps", "-q", "shop_ledger")
+        restore = "backup", "restore", "shop_a", "--path"
+        for path in "pg/base", "pg/base/table", "pg/PG_VERSION":
+            self.assertIn("would corrupt the database", self.ctl(*restore, path, code=255))
+        self.assertEqual(self.ctl("service", "ps", "-q", "shop_ledger"), tasks)
+        self.assertEqual(self.inside("cat /a/pg/base/table"), "newer")
+        self.assertEqual(self.ctl("backup", "export", "shop_a", "-", "--path", "pg/base/table"), "saved\n")
+        self.ctl(*restore, "pg")
+        self.assertEqual(self.inside("cat /a/pg/base/table; rm -r /a/pg"), "saved")
+
     def lose_the_node_meanwhile(self):
         self.inside("head -c 200000000 /dev/urandom > /a/huge")
         client = subprocess.Popen(self.words("backup", "run", "shop_a", at=1), stderr=subprocess.PIPE)
@@ -127,6 +141,7 @@ class FilesTest(Rig):
         self.send_only_changes()
         self.restore_parts()
         self.refuse_half_a_database()
+        self.refuse_a_part_of_a_servers_folder()
         self.rename_a_tree()
         self.lose_the_node_meanwhile()
         self.follow_a_rename()
