@@ -321,6 +321,11 @@ bool IsScratch(const std::string& name) {
          !name.contains('_');
 }
 
+bool Item::IsClaimed() const {
+  return std::ranges::any_of(copy.claims(),
+                             [](const auto& claim) { return !claim.slots().empty(); });
+}
+
 std::string Item::Describe() const {
   if (is_state()) return "the cluster's state";
   return (is_extra_dump ? name() : volumes::DescribeData(name())) +

@@ -28,6 +28,9 @@ struct Item {
   bool is_state() const { return name() == kStateName; }
   // Returns whether this is a folder, or a volume with driver options, which may point to any path.
   bool is_of_machine() const { return name().starts_with('/') || !copy.volume().options().empty(); }
+  // Returns whether a replica has its data in this copy. Services that mount the name are `users`
+  // of each node's copy, so `users` cannot tell.
+  bool IsClaimed() const;
   // Returns a text such as "volume shop_db on node n1".
   std::string Describe() const;
 

@@ -109,7 +109,11 @@ bool RecoverVolumes(Job& job, const Repository& repository, const History& good,
     }
   }
   bool may_start = true;
-  for (const Items& group : GroupsOf(lost)) {
+  // A node holds only one volume of each name, so the copies that replicas need are restored first.
+  std::vector<Items> groups = GroupsOf(lost);
+  std::ranges::stable_partition(
+      groups, [](const Items& group) { return std::ranges::any_of(group, &Item::IsClaimed); });
+  for (const Items& group : groups) {
     if (HasCopyOnEachNode(*job.Read(), group.front())) {
       for (const Item& item : group) NoteSurplusCopy(good, item, recovery, missing);
       continue;
