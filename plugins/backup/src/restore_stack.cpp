@@ -81,6 +81,27 @@ std::optional<api::FolderProbe> ProbeFolderOf(Job& job, api::LocalVolume copy) {
   return ProbeFolder(job, copy);
 }
 
+// Returns the ID of the node on which to create a deleted volume again, or "" if any node will do.
+// A volume that is bound to a folder needs a node that has the folder. A missing folder is not
+// created, because its disk may not be mounted.
+Result<std::string> ChooseNodeFor(Job& job, api::LocalVolume copy) {
+  const ViewPtr view = job.Read();
+  const auto former = view->Get<pb::Node>(copy.node_id());
+  if (FolderOf(copy).empty() || (former && !IsReady(*view, former->id())))
+    return former ? former->id() : "";
+  for (const auto& node : former ? std::vector{former} : view->Find<pb::Node>(By::All()).value()) {
+    if (!IsReady(*view, node->id())) continue;
+    copy.set_node_id(node->id());
+    const auto probe = ProbeFolderOf(job, copy);
+    if (probe ? probe->state() != api::FolderProbe::MISSING : former != nullptr) return node->id();
+  }
+  return Status(
+      Code::kFailedPrecondition,
+      "volume " + copy.volume().name() + " is bound to the folder " + FolderOf(copy) +
+          (former ? ", which node " + copy.hostname() + " does not have" : ", which no node has") +
+          "\nhint: mount its disk or create the folder, and repeat the command");
+}
+
 // Creates a deleted volume again if it had driver options. A restore by itself would create a plain
 // volume, whose files no task would see.
 Status CreateWithOptions(Job& job, const std::vector<api::LocalVolume>& saved,
@@ -91,19 +112,9 @@ Status CreateWithOptions(Job& job, const std::vector<api::LocalVolume>& saved,
   if (former == saved.end() || former->volume().options().empty() ||
       target->volume().has_created_at())
     return Status::Ok();
-  // A missing folder is not created, because its disk may not be mounted.
-  const auto probe =
-      IsReady(*job.Read(), former->node_id()) ? ProbeFolderOf(job, *former) : std::nullopt;
-  if (probe && probe->state() == api::FolderProbe::MISSING) {
-    return {
-        Code::kFailedPrecondition,
-        "volume " + former->volume().name() + " is bound to the folder " + FolderOf(*former) +
-            ", which node " + former->hostname() +
-            " does not have\nhint: mount its disk or create the folder, and repeat the command"};
-  }
   api::CreateLocalVolumeRequest request;
   request.set_name(former->volume().name());
-  if (job.Read()->Get<pb::Node>(former->node_id())) request.set_node_id(former->node_id());
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), ChooseNodeFor(job, *former));
   *request.mutable_options() = former->volume().options();
   *request.mutable_labels() = former->volume().labels();
   const auto channel = access::ChannelAs(job.shared().own, job.caller());
