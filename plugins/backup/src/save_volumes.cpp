@@ -9,6 +9,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/shell_word.h"
 #include "node_calls.h"
 #include "volumes/max_pause.h"
 
@@ -217,13 +218,25 @@ Status NoteEmptiness(Job& job, const Item& item, const Backup& saved, const Back
   });
 }
 
+// Fails if the copy or its node is gone. If no replica waits for the copy, no other problem tells
+// the user how to end the failures, so the error does.
+Status CheckStillExists(const Reader& store, const Item& item) {
+  const bool has_node = store.Get<pb::Node>(item.copy.node_id()) != nullptr;
+  if (has_node && item.copy.state() != api::LocalVolume::MISSING) return Status::Ok();
+  std::string text = has_node ? "the node no longer has " + item.name() : "the node was removed";
+  if (!item.IsClaimed() || item.users.empty()) {
+    text += "\nhint: if this copy is no longer needed, run `swarmctl volume forget " +
+            base::ShellWord(item.name()) + " --node " + item.copy.node_id() + "`";
+  }
+  return {Code::kFailedPrecondition, text};
+}
+
 }  // namespace
 
 Result<WallTime> SaveVolumes(Job& job, const Repository& repository, History* history,
                              const Items& group) {
   for (const Item& item : group) {
-    if (item.copy.state() == api::LocalVolume::MISSING)
-      return Status(Code::kFailedPrecondition, "the node no longer has " + item.name());
+    SWARM_RETURN_IF_ERROR(CheckStillExists(*job.Read(), item));
     if (item.copy.partly_restored())
       return Status(Code::kFailedPrecondition,
                     "the restore of " + item.name() + " was interrupted; repeat it");

@@ -387,5 +387,50 @@ class LeftoversTest(Rig):
         self.restore_the_removed_stack()
 
 
+class NamesakesTest(Rig):
+    """Each of two lost nodes had a volume in use, and an unused copy of the other node's volume."""
+
+    def recover_the_copies_in_use(self):
+        self.cut_power(1)
+        self.cut_power(2)
+        self.add_host(3)
+        self.manager = 3
+        recovered = self.attempt("init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key")
+        for stack, other_node in ("shop", "n2"), ("blog", "n1"):
+            self.assertIn(f"Warning: volume {stack}_a on node {other_node}:".encode(), recovered.stderr)
+            self.assertEqual(self.inside("cat /a/row", f"{stack}_db"), stack)
+        self.ctl("backup", "resume")
+        self.ctl("node", "remove", "--force", "n1-lost", "n2-lost")
+
+    def ask_for_a_bound_folder(self):
+        self.ctl("stack", "rm", "bound", "--volumes")
+        shell("rm -r device")
+        restore = "backup", "restore", "--stack", "bound", "--services"
+        self.assertIn("device, which no node has", self.ctl(*restore, code=255))
+        shell("mkdir device")
+        self.ctl(*restore)
+        self.assertEqual(self.inside("cat /c/row", "bound_c"), "c")
+
+    def forget_the_unused_copies(self):
+        for name in "shop_a", "blog_a":
+            advice = re.search("`swarmctl (volume forget .*)`", self.ctl("backup", "run", name, code=255))
+            self.ctl(*advice[1].split())
+        self.ctl("backup", "run")
+
+    def test(self):
+        self.start_cluster(2)
+        for stack, node, other_node in ("shop", "n1", "n2"), ("blog", "n2", "n1"):
+            self.deploy({"db": service("sleep 9999", ["a:/a"], {"swarm.machine": node})}, stack)
+            self.inside(f"echo {stack} > /a/row", f"{stack}_db")
+            self.ctl("volume", "create", f"{stack}_a", "--node", other_node)
+        shell("mkdir device; echo c > device/row")
+        options = {"type": "none", "o": "bind", "device": str(Path("device").resolve())}
+        self.deploy({"c": service("sleep 9999", ["c:/c"])}, "bound", volumes={"c": {"driver_opts": options}})
+        self.ctl("backup", "run")
+        self.recover_the_copies_in_use()
+        self.ask_for_a_bound_folder()
+        self.forget_the_unused_copies()
+
+
 if __name__ == "__main__":
     main("restic", "crun")
