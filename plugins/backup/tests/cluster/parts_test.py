@@ -91,6 +91,20 @@ class FilesTest(Rig):
         exported = self.attempt("backup", "export", "shop_a", "-", "--path", "app.db")
         self.assertIn(b"app.db-wal", exported.stderr)
 
+    def refuse_a_part_of_a_servers_folder(self):
+        self.inside("mkdir -p /a/pg/base; echo 15 > /a/pg/PG_VERSION; echo saved > /a/pg/base/table")
+        self.ctl("backup", "run", "shop_a")
+        self.inside("echo newer > /a/pg/base/table")
+        tasks = self.ctl("service", "ps", "-q", "shop_ledger")
+        restore = "backup", "restore", "shop_a", "--path"
+        for path in "pg/base", "pg/base/table", "pg/PG_VERSION":
+            self.assertIn("would corrupt the database", self.ctl(*restore, path, code=255))
+        self.assertEqual(self.ctl("service", "ps", "-q", "shop_ledger"), tasks)
+        self.assertEqual(self.inside("cat /a/pg/base/table"), "newer")
+        self.assertEqual(self.ctl("backup", "export", "shop_a", "-", "--path", "pg/base/table"), "saved\n")
+        self.ctl(*restore, "pg")
+        self.assertEqual(self.inside("cat /a/pg/base/table; rm -r /a/pg"), "saved")
+
     def lose_the_node_meanwhile(self):
         self.inside("head -c 200000000 /dev/urandom > /a/huge")
         client = subprocess.Popen(self.words("backup", "run", "shop_a", at=1), stderr=subprocess.PIPE)
@@ -127,6 +141,7 @@ class FilesTest(Rig):
         self.send_only_changes()
         self.restore_parts()
         self.refuse_half_a_database()
+        self.refuse_a_part_of_a_servers_folder()
         self.rename_a_tree()
         self.lose_the_node_meanwhile()
         self.follow_a_rename()
@@ -370,6 +385,51 @@ class LeftoversTest(Rig):
         self.assertRegex(recovered.stderr, rb"volume shards_a on node n[12]: each node already has another")
         self.ctl("backup", "resume")
         self.restore_the_removed_stack()
+
+
+class NamesakesTest(Rig):
+    """Each of two lost nodes had a volume in use, and an unused copy of the other node's volume."""
+
+    def recover_the_copies_in_use(self):
+        self.cut_power(1)
+        self.cut_power(2)
+        self.add_host(3)
+        self.manager = 3
+        recovered = self.attempt("init", "--from", self.home / "store/repo", "--key-file", "swarm-backup.key")
+        for stack, other_node in ("shop", "n2"), ("blog", "n1"):
+            self.assertIn(f"Warning: volume {stack}_a on node {other_node}:".encode(), recovered.stderr)
+            self.assertEqual(self.inside("cat /a/row", f"{stack}_db"), stack)
+        self.ctl("backup", "resume")
+        self.ctl("node", "remove", "--force", "n1-lost", "n2-lost")
+
+    def ask_for_a_bound_folder(self):
+        self.ctl("stack", "rm", "bound", "--volumes")
+        shell("rm -r device")
+        restore = "backup", "restore", "--stack", "bound", "--services"
+        self.assertIn("device, which no node has", self.ctl(*restore, code=255))
+        shell("mkdir device")
+        self.ctl(*restore)
+        self.assertEqual(self.inside("cat /c/row", "bound_c"), "c")
+
+    def forget_the_unused_copies(self):
+        for name in "shop_a", "blog_a":
+            advice = re.search("`swarmctl (volume forget .*)`", self.ctl("backup", "run", name, code=255))
+            self.ctl(*advice[1].split())
+        self.ctl("backup", "run")
+
+    def test(self):
+        self.start_cluster(2)
+        for stack, node, other_node in ("shop", "n1", "n2"), ("blog", "n2", "n1"):
+            self.deploy({"db": service("sleep 9999", ["a:/a"], {"swarm.machine": node})}, stack)
+            self.inside(f"echo {stack} > /a/row", f"{stack}_db")
+            self.ctl("volume", "create", f"{stack}_a", "--node", other_node)
+        shell("mkdir device; echo c > device/row")
+        options = {"type": "none", "o": "bind", "device": str(Path("device").resolve())}
+        self.deploy({"c": service("sleep 9999", ["c:/c"])}, "bound", volumes={"c": {"driver_opts": options}})
+        self.ctl("backup", "run")
+        self.recover_the_copies_in_use()
+        self.ask_for_a_bound_folder()
+        self.forget_the_unused_copies()
 
 
 if __name__ == "__main__":
