@@ -71,6 +71,7 @@ life_suite(life_backups_test faults --machines mmm PLAY open_shop keep_backups:s
   keep_backups:remove_with_volumes:cut_link:n2)
 life_suite(life_replacements_test faults --machines mmm PLAY open_shop replace_manager:n1:alive replace_manager:n2:dead
   replace_manager:n3:reinstalled)
+life_suite(life_rollbacks_test faults --machines m PLAY open_shop rollback_without_secret failure_after_hotfix)
 life_suite(life_chat_test faults --machines mmm PLAY open_shop busy_minutes:30)
 life_suite(life_races_test faults --machines mmm PLAY open_shop race:1 race:2 race:3 race:4 race:5 race:6)
 function(life_sweep victim role machines)

@@ -2,6 +2,7 @@
 import contextlib
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 from checks import wanted_tasks
 from cluster import FAILURES, retry
@@ -9,6 +10,7 @@ from history import Definition
 from life import Life
 from machines import check, eventually
 from node import Node
+from shop import definition_in
 from steps import NODE, ONE_MANAGER, SEVERAL, THREE_MANAGERS, Kind, Numbers, step
 
 BEHAVIOURS = ("good", "good", "good", "slow", "slow", "crash", "crash", "never-healthy", "never-healthy")
@@ -84,6 +86,34 @@ def rollback_web(life: Life, when: str) -> None:
             eventually("a task starts", lambda: set(life.containers("web").values()) - earlier, 5, pause=0.3)
     shop.announce_rollback()
     life.cluster.must("service rollback shop_web", done="previous spec|no earlier|is kept")
+
+
+@step(Kind.DRILL, weight=0, needs_shop=True)
+def rollback_without_secret(life: Life) -> None:
+    """The site must go on serving, although its previous version needs a secret that was removed."""
+    shop = life.shop
+    Path("extra").write_text("extra\n")
+    life.cluster.must("secret create extra extra", done="exists")
+    for change in "--secret-add extra", "--secret-rm extra":
+        number = shop.announce(shop.definitions[shop.current])
+        life.cluster.must(f"service update shop_web {change} --env-add V={number} --wait")
+    life.cluster.must("secret rm extra", done="not found")
+    shop.announce_rollback()
+    life.cluster.attempt("service", "update", "--rollback", "shop_web")
+
+
+@step(Kind.DRILL, weight=0, needs_shop=True)
+def failure_after_hotfix(life: Life) -> None:
+    """The rollback of a failed release must keep the update that the operator has awaited just before."""
+    shop, working = life.shop, life.shop.definitions[life.shop.current]
+    hotfix = shop.announce(working)
+    life.cluster.must(f"service update shop_web --env-add V={hotfix} --wait")
+    words = shop.prepare(working._replace(behaviour="crash"))
+    shop.announce_rollback()
+    life.cluster.attempt(*words, "--atomic", "--timeout", "30s")
+    shop.await_release()
+    found = definition_in(life.cluster.get("/services/shop_web")["Spec"]["TaskTemplate"])
+    check(found == hotfix, f"the rollback has returned to definition {found}, and not to {hotfix}")
 
 
 @step(Kind.ACTION, weight=4, needs_shop=True)

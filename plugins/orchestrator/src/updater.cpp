@@ -700,8 +700,7 @@ void Updater::TaskEnded(const Task& task) {
                                  ? " due to task " + task.id + ": " + task.status.err
                                  : " due to failure or early termination of task " + task.id;
   if (config_.failure_action() == pb::UpdateConfig::ROLLBACK && !rolling_back_) {
-    WriteRollback(reason);
-    Finish();
+    RollBackOrPause(reason);
   } else if (config_.failure_action() == pb::UpdateConfig::ROLLBACK) {
     Pause(UpdateState::ROLLBACK_PAUSED, "rollback paused" + reason);
   } else {

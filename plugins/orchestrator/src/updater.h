@@ -143,6 +143,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   void LookForWaitingLater();
   void TellWhoWaits();
   void WritePaused(pb::UpdateStatus::UpdateState state, std::string message);
+  void RollBackOrPause(const std::string& reason);
   void WriteRollback(const std::string& reason);
   void WriteOwn(Function<Status(pb::Service&)> edit, std::string rollback_reason = {});
   // Queues a change of the service object; skipped when it is gone. A change with a

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "reasons/reasons.h"
+#include "service/removed_objects.h"
 #include "swarm/times.h"
 #include "updater.h"
 
@@ -103,6 +104,21 @@ void Updater::WritePaused(pb::UpdateStatus::UpdateState state, std::string messa
     service.mutable_update_status()->set_message(message);
     return Status::Ok();
   });
+}
+
+// A rollback to a version that can no longer run would only stop the tasks that still work.
+void Updater::RollBackOrPause(const std::string& reason) {
+  const ViewPtr view = tools_.context.Read();
+  const ServicePtr service = view->Get<pb::Service>(id_);
+  const std::string removed =
+      service ? services::FirstRemovedObject(service->previous_spec(), *view) : "";
+  if (!removed.empty()) {
+    return Pause(UpdateState::PAUSED, "update paused" + reason +
+                                          "; it cannot be rolled back, because " + removed +
+                                          " has been removed");
+  }
+  WriteRollback(reason);
+  Finish();
 }
 
 void Updater::WriteRollback(const std::string& reason) {

@@ -313,6 +313,23 @@ TEST_P(RollbackTest, ThatIsToBeRolledBackItselfPauses) {
   EXPECT_EQ(State(), pb::UpdateStatus::ROLLBACK_PAUSED);
 }
 
+TEST_P(RollbackTest, PausesInsteadIfThePreviousVersionLacksItsSecret) {
+  MakeFour();
+  SetImage("bad");
+  world_.Write([](Transaction& tx) {
+    auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
+    auto& previous = *service->mutable_previous_spec()->mutable_task()->mutable_container();
+    previous.add_secrets()->set_secret_name("password");
+    return tx.Update(std::move(service));
+  });
+  ASSERT_TRUE(Reaches(pb::UpdateStatus::PAUSED));
+  EXPECT_TRUE(world_.Service("web")->update_status().message().ends_with(
+      "; it cannot be rolled back, because secret password has been removed"));
+  world_.sim().RunFor(1min);
+  EXPECT_EQ(State(), pb::UpdateStatus::PAUSED);
+  EXPECT_EQ(WithImage("image"), 1U) << "the task that the update had not reached still runs";
+}
+
 // Nothing to go back to: what fails must still not be repeated on and on.
 TEST_F(UpdaterTest, AnUpdateWithoutAPreviousVersionPausesInsteadOfRollingBack) {
   world_.RunTasks(Fails);

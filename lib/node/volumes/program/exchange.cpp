@@ -77,11 +77,9 @@ class FolderExchange {
         return OutcomePacket(
             Code::kFailedPrecondition,
             "the path is within a database's folder, and restoring only a part of that folder "
-            "would "
-            "corrupt the database\nhint: leave out --path. To copy single tables, restore into a "
-            "new "
-            "volume with --as, and start a second server there. `swarmctl backup export --path` "
-            "exports a single file");
+            "would corrupt the database\nhint: leave out --path. To copy single tables, restore "
+            "into a new volume with --as, and start a second server there. "
+            "`swarmctl backup export --path` exports a single file");
       }
       for (Place* place : {&fresh, &old})
         *place = {base::Fd(open(place->Path().c_str(), kOpenSubfolder)), name};
