@@ -56,6 +56,11 @@ bool IsJudgedByItsUpdate(const pb::Service& service) {
          service.spec().update().failure_action() != pb::UpdateConfig::CONTINUE;
 }
 
+bool HasPassedItsUpdate(const pb::Service& service) {
+  return IsJudgedByItsUpdate(service) &&
+         service.update_status().state() == pb::UpdateStatus::COMPLETED;
+}
+
 // Makes the release's entry for a service. The image digest is copied from `earlier` if the task
 // specification is unchanged.
 api::ReleasedService Released(const pb::Service& service, const Release& earlier) {
@@ -82,6 +87,7 @@ Recorder::Recorder(Release newest, std::map<std::string, ServicePtr> services, W
   if (newest_.number() == 0 && !services_.empty()) StartRelease(Release::FOUND, "", now);
   std::map<std::string, ServicePtr> all = services_;
   for (const auto& [name, recorded] : newest_.services()) all.try_emplace(name);
+  for (const auto& [name, service] : services_) unproven_.insert(name);
   for (const auto& [name, service] : all) Observe(name, service, "", now);
 }
 
@@ -99,6 +105,8 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
   } else {
     services_.erase(name);
   }
+  // The client that awaits this update returns before the next call of Assess.
+  if (service && HasPassedItsUpdate(*service) && !failing_.contains(name)) unproven_.erase(name);
   const auto found = newest_.mutable_services()->find(name);
   api::ReleasedService* known =
       found == newest_.mutable_services()->end() ? nullptr : &found->second;
@@ -175,6 +183,7 @@ void Recorder::Record(const std::string& name, const ServicePtr& service, WallTi
   }
   unsaved_ = true;
   written_at_ = now;
+  unproven_.insert(name);
   health_ = Health::kUnderWay;
 }
 
@@ -206,8 +215,8 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
     AbandonPendingWrites();
     // `service update --wait` may return before kSettle has passed. If the next release follows at
     // once and fails, its rollback must not undo that update too.
-    const bool has_succeeded = newest_.origin() == Release::UPDATE && !has_rollout_ &&
-                               health_ == Health::kHealthy && !has_unproven_tasks_;
+    const bool has_succeeded =
+        newest_.origin() == Release::UPDATE && !has_rollout_ && unproven_.empty();
     if (newest_.state() == Release::DEPLOYING)
       SetState(has_succeeded ? Release::CONVERGED : Release::SUPERSEDED, "");
     if (unsaved_) superseded_.push_back(std::move(newest_));
@@ -364,7 +373,7 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
   ignored.insert(newest_.to_remove().begin(), newest_.to_remove().end());
   Health out = Health::kHealthy;
   failing_.clear();
-  has_unproven_tasks_ = false;
+  unproven_.clear();
   for (const auto& [name, service] : services_) {
     api::ReleasedService& recorded = (*newest_.mutable_services())[name];
     const auto found = verdicts.find(service->id());
@@ -392,13 +401,16 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
     if (ignored.contains(name) || recorded.was_failing() || (job && !recorded.changed()) ||
         jobs::RunsOnlyOnSchedule(service->spec()))
       continue;
-    if (recorded.changed() && !IsJudgedByItsUpdate(*service)) has_unproven_tasks_ = true;
+    const bool is_under_way =
+        state == State::kUpdating || state == State::kStarting || (job && state == State::kRunning);
+    if (fails || (is_under_way && !HasPassedItsUpdate(*service)) ||
+        (recorded.changed() && !IsJudgedByItsUpdate(*service)))
+      unproven_.insert(name);
     if (fails) {
       if (out != Health::kFailing)
         failure_reason_ = "service " + name + ": " + found->second.reason;
       out = Health::kFailing;
-    } else if (state == State::kUpdating || state == State::kStarting ||
-               (job && state == State::kRunning)) {
+    } else if (is_under_way) {
       if (out == Health::kHealthy) out = Health::kUnderWay;
     }
   }

@@ -89,8 +89,9 @@ class Recorder {
   // The names of the services that were failing at the last call of Assess.
   std::set<std::string> failing_;
   Health health_ = Health::kUnderWay;
-  // Whether the newest release has started tasks that no rolling update has judged.
-  bool has_unproven_tasks_ = false;
+  // The names of the services that are not known to work: they fail, are being updated, or have new
+  // tasks that no rolling update has judged.
+  std::set<std::string> unproven_;
   WallTime health_since_;
   std::string failure_reason_;  // the reason, if `health_` is kFailing
 };

@@ -124,6 +124,21 @@ TEST_F(RecorderTest, ACompletedUpdateConvergesEvenIfTheNextReleaseFollowsAtOnce)
   EXPECT_THAT(After(0s), ElementsAre("UPDATE CONVERGED", "UPDATE CONVERGED", "DEPLOY DEPLOYING"));
 }
 
+TEST_F(RecorderTest, ACompletedUpdateConvergesBeforeItsVerdictArrives) {
+  Write("a", "1");
+  After(3s);
+  for (const char* image : {"2", "3"}) {
+    Write("a", image, State::kUpdating);
+    After(0s);
+    pb::Service completed = *services_["a"];
+    completed.mutable_update_status()->set_state(pb::UpdateStatus::COMPLETED);
+    Store("a", completed, "");
+  }
+  Begin({"a"});
+  EXPECT_THAT(After(0s), ElementsAre("UPDATE CONVERGED", "UPDATE CONVERGED", "UPDATE CONVERGED",
+                                     "DEPLOY DEPLOYING"));
+}
+
 TEST_F(RecorderTest, AnUpdateUnderWayAndAServiceThatHasJustStartedAreSuperseded) {
   Write("a", "1", State::kUpdating);
   After(0s);
