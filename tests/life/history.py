@@ -82,6 +82,10 @@ class Period:
     def tasks(self, service: str, *kinds: str) -> list[Task]:
         return [task for kind, task in self.events if kind in kinds and task.service == service]
 
+    def stop_first_parallelism(self) -> int:
+        """How many slots the releases may take out of service at once."""
+        return max((each.parallelism for each in self.releases if each.order == "stop-first"), default=0)
+
 
 class History:
     def __init__(self) -> None:

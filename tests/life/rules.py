@@ -84,7 +84,6 @@ def parallelism(history: History) -> Iterator[str]:
     slots = history.before.slots & now.slots
     was_out = slots - {task.slot for task in serving}
     most = max((each.parallelism for each in now.releases), default=0)
-    stop_first = max((each.parallelism for each in now.releases if each.order == "stop-first"), default=0)
     # A task that has only just begun to listen may not be known as healthy yet, so stopping it costs nothing.
     out, proven = set(was_out), set(serving)
     for kind, task in now.events:
@@ -103,7 +102,7 @@ def parallelism(history: History) -> Iterator[str]:
             if task in proven and not is_replaced and task.node not in now.may_end:
                 out.add(task.slot)
                 # An update replaces the tasks of an unreachable node in either order.
-                limit = most if task.node in now.disturbed else stop_first
+                limit = most if task.node in now.disturbed else now.stop_first_parallelism()
                 if len(out) > limit:
                     yield (f"{task} was stopped, so the slots {sorted(out)} were out of service; "
                            f"at most {limit} may be")
@@ -148,6 +147,10 @@ def was_without_replica(history: History) -> bool:
     """Whether, at some time, no replica served on a node whose tasks had to go on."""
     now = history.now
     serving = {task for task in history.serving(history.before) if task.node not in now.may_end}
+    # Tasks lose their traffic before their stop signal, and not all wait equally long for it. So if an update
+    # may stop all replicas at once, one successor can be up before the last signal.
+    if len(serving) <= now.stop_first_parallelism() and serving <= set(now.tasks("web", "stops")):
+        return True
     stopped = set()
     for kind, task in now.events:
         if not serving:

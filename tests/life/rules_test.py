@@ -140,6 +140,14 @@ class RulesTest(unittest.TestCase):
         both = stops(ONE) + stops(TWO) + comes(NEW_ONE) + comes(NEW_TWO)
         self.assertEqual(broken((both, failed | RELEASE | {"releases": [Definition(parallelism=2)]})), set())
 
+    def test_only_an_update_of_all_replicas_at_once_excuses_a_request_between_their_signals(self) -> None:
+        failed = RELEASE | {"failed_visits": [("n1", "refused")]}
+        at_once = failed | {"releases": [Definition(parallelism=2)]}
+        in_turn = stops(TWO) + comes(NEW_TWO) + stops(ONE) + comes(NEW_ONE)
+        self.assertEqual(broken((in_turn, at_once)), set())
+        self.assertEqual(broken((in_turn, failed)), {"no-failed-request"})
+        self.assertEqual(broken((stops(TWO) + comes(NEW_TWO), at_once)), {"no-failed-request"})
+
 
 if __name__ == "__main__":
     unittest.main()
