@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -62,13 +63,18 @@ void ClusterProblems::OnVerdicts(const task_counts::Changes& changes) {
     const bool is_healthy = verdict.state > State::kRunning ||
                             (verdict.state == State::kRunning && verdict.counts.missing == 0 &&
                              !task_counts::IsJob(verdict.service->spec()));
+    if (verdict.counts.running > 0 || verdict.counts.missing == 0)
+      down_since_.erase(verdict.service->id());
     if (is_healthy && !verdict.task && !RunsNowhere(verdict)) {
       verdicts_.erase(verdict.service->id());
     } else {
       verdicts_.insert_or_assign(verdict.service->id(), verdict);
     }
   }
-  for (const std::string& id : changes.removed) verdicts_.erase(id);
+  for (const std::string& id : changes.removed) {
+    verdicts_.erase(id);
+    down_since_.erase(id);
+  }
 }
 
 // Detects automatic rollbacks, which the store does not mark as such. An automatic rollback keeps
@@ -101,7 +107,12 @@ ProblemList ClusterProblems::FindProblems(const View& view, const LeaderFacts& f
     CheckRootCertificateExpiry(cluster, now, &out);
   });
   AddRollbackProblems(now, &out);
-  for (const auto& one : verdicts_) FindServiceProblems(one.second, view, facts, now, &out);
+  for (const auto& [id, verdict] : verdicts_) {
+    std::optional<Downtime> downtime = DowntimeOf(verdict, view);
+    // A release replaces the tasks that show when the downtime began, so keep the earliest time.
+    if (downtime) downtime->since = down_since_.try_emplace(id, downtime->since).first->second;
+    FindServiceProblems(verdict, downtime, view, facts, now, &out);
+  }
   return out;
 }
 

@@ -24,6 +24,7 @@ class ClusterProblems {
   // Call this when OnVerdicts and OnCommit stop being called.
   void ForgetServices() {
     verdicts_.clear();
+    down_since_.clear();
     rollbacks_.clear();
   }
   ProblemList FindProblems(const View& view, const LeaderFacts& facts, WallTime now);
@@ -45,8 +46,9 @@ class ClusterProblems {
   // Returns whether it had to parse the certificate.
   bool CheckNodeCertificate(const pb::Node& node, bool may_parse, WallTime now, ProblemList* out);
 
-  // These three maps are keyed by ID. Healthy services have no entry, so they cost no time.
+  // These maps are keyed by ID. Healthy services have no entry, so they cost no time.
   std::map<std::string, task_counts::Verdict> verdicts_;
+  std::map<std::string, WallTime> down_since_;
   std::map<std::string, Rollback> rollbacks_;
   std::unordered_map<std::string, NodeCertificate> certificates_;
 };

@@ -9,11 +9,11 @@
 #include "reasons/reasons.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
+#include "task_counts/tally.h"
 
 namespace swarm::controlapi {
 namespace {
 
-constexpr Duration kSettleTime = std::chrono::seconds(15);
 constexpr int kTasksRead = 100;
 
 By SlotOfTask(const Task& task) {
@@ -111,6 +111,11 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
   }
   if (state == pb::FAILED || state == pb::COMPLETE || reason == TaskReason::kUnhealthySinceStart)
     return "swarmctl service logs " + name + " --tail 20";
+  // A task without an error may only be slow, so a rollback would be premature.
+  if (state < pb::RUNNING && error.empty()) {
+    return state == pb::STARTING ? "swarmctl service logs " + name + " --tail 20"
+                                 : "swarmctl service ps " + name;
+  }
   const auto update = service.update_status().state();
   if (update == pb::UpdateStatus::UPDATING || update == pb::UpdateStatus::PAUSED)
     return RollbackCommand(problem);
@@ -172,6 +177,29 @@ TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now) 
     return !found && ++read < kTasksRead;
   });
   return found;
+}
+
+std::optional<Downtime> DowntimeOf(const task_counts::Verdict& verdict, const View& view) {
+  // A job never has missing tasks.
+  if (verdict.counts.running > 0 || verdict.counts.missing == 0) return std::nullopt;
+  Downtime out;
+  TaskPtr last_ended;
+  int read = 0;
+  (void)view.FindTasks(By::Service(verdict.service->id()), [&](const TaskPtr& task) {
+    const pb::TaskState state = task->status.state;
+    if (IsTerminal(state) && (!last_ended || TaskTimestamp(*task) > TaskTimestamp(*last_ended)))
+      last_ended = task;
+    if (task_counts::IsWaiting(*task) && (!out.next || state > out.next->status.state))
+      out.next = task;
+    const TaskTime changed = state >= pb::STARTING ? TaskTimestamp(*task) : task->created_at;
+    out.since = std::max(out.since, BoundedWallTime(changed));
+    return ++read < kTasksRead;
+  });
+  if (!out.next) return std::nullopt;
+  const bool is_expected =
+      last_ended ? last_ended->status.state == pb::COMPLETE && !task_counts::HasFailed(*last_ended)
+                 : out.next->status.state < pb::STARTING;
+  return is_expected ? std::nullopt : std::optional(out);
 }
 
 }  // namespace swarm::controlapi

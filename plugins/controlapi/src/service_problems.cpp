@@ -9,7 +9,7 @@
 #include "kit/caller.h"
 #include "node_problems.h"
 #include "plugin_list/plugin_list.h"
-#include "service_advice.h"
+#include "reasons/readiness.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
 
@@ -71,6 +71,14 @@ Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& unr
   problem.command =
       reasons::HasMissedMove(unreachable_node) ? "swarmctl join " + facts.address : kRestartSwarmd;
   problem.run_on = unreachable_node.id();
+  return problem;
+}
+
+Problem ProblemOfWait(const pb::Service& service, std::string summary, std::string detail) {
+  Problem problem = ProblemOf(service, ProblemKey("service", service.id(), "waits"),
+                              std::move(summary), std::move(detail));
+  problem.recovery = "is no longer waiting";
+  problem.notify_after = std::chrono::minutes(5);
   return problem;
 }
 
@@ -146,8 +154,9 @@ Problem ProblemOf(const pb::Service& service, std::string key, std::string summa
   return out;
 }
 
-void FindServiceProblems(const Verdict& verdict, const View& view, const LeaderFacts& facts,
-                         WallTime now, ProblemList* out) {
+void FindServiceProblems(const Verdict& verdict, const std::optional<Downtime>& downtime,
+                         const View& view, const LeaderFacts& facts, WallTime now,
+                         ProblemList* out) {
   const pb::Service& service = *verdict.service;
   const bool job = task_counts::IsJob(service.spec());
   if (verdict.state == State::kFailing && verdict.task) {
@@ -168,13 +177,20 @@ void FindServiceProblems(const Verdict& verdict, const View& view, const LeaderF
     if (const TaskPtr stuck = StuckTaskOf(service, view, now)) {
       const std::string why =
           stuck->status.err.empty() ? std::string(stuck->status.message) : stuck->status.err;
-      Problem problem = ProblemOf(
-          service, ProblemKey("service", service.id(), "waits"),
+      Problem problem = ProblemOfWait(
+          service,
           stuck->status.state == pb::RUNNING ? "does not answer yet" : "cannot start a task",
           access::ErrorWithoutValues(why, *stuck));
-      problem.recovery = "is no longer waiting";
-      problem.notify_after = std::chrono::minutes(5);
       AddWithAdvice(std::move(problem), verdict, *stuck, view, facts, now, out);
+    } else if (downtime && downtime->since < now - kSettleTime) {
+      const Task& next = *downtime->next;
+      const bool is_checked =
+          next.status.state == pb::STARTING && reasons::HasHealthCheck(*next.spec);
+      Problem problem = ProblemOfWait(service, "has no running task",
+                                      is_checked ? "its new task has not passed a health check yet"
+                                                 : "its new task has not started yet");
+      AddWithAdvice(std::move(problem), verdict, next, view, facts, now, out);
+      out->problems.back().since = downtime->since;
     }
   }
   AddIfPaused(verdict, now, out);

@@ -2,9 +2,11 @@
 // to run next.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "leader_facts.h"
+#include "service_advice.h"
 #include "swarm/problems.h"
 #include "swarm/store.h"
 #include "task_counts/verdict.h"
@@ -21,7 +23,8 @@ inline bool RunsNowhere(const task_counts::Verdict& verdict) {
   return verdict.state == task_counts::State::kStopped && verdict.service->spec().has_global();
 }
 
-void FindServiceProblems(const task_counts::Verdict& verdict, const View& view,
+void FindServiceProblems(const task_counts::Verdict& verdict,
+                         const std::optional<Downtime>& downtime, const View& view,
                          const LeaderFacts& facts, WallTime now, ProblemList* out);
 // `service` is as it was when the rollback began. `failed` may be null.
 Problem ProblemOfRollback(const pb::Service& service, const TaskPtr& failed);
