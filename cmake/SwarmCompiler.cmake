@@ -30,6 +30,10 @@ set(SWARM_LIBRARY_OPTIONS -Wno-cpp)
 foreach(wait COND_CLOCKWAIT MUTEX_CLOCKLOCK RWLOCK_CLOCKLOCK)
   list(APPEND SWARM_LIBRARY_OPTIONS -D_GLIBCXX_USE_PTHREAD_${wait}=1)
 endforeach()
+if(SWARM_SANITIZE MATCHES thread)
+  # With this macro, protobuf's headers add members to each map field, which Debian's library lacks.
+  list(APPEND SWARM_LIBRARY_OPTIONS -U__SANITIZE_THREAD__)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   # clang would take the headers of the distribution's GCC.
   swarm_ask_gcc(libgcc -print-libgcc-file-name)
