@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "mixed_managers.h"
+#include "support/task_containers.h"
 
 namespace swarm::test {
 namespace {
@@ -98,8 +99,12 @@ class MixedReplacementTest : public ::testing::Test {
                                                   "/"});
     ASSERT_EQ(created.code, 0) << created.err;
     for (TestEngine* engine : engines_) {
-      ASSERT_TRUE(Eventually([&] { return BackgroundClient::Ask(engine->engine().ip()); }, 60s))
-          << engine->log();
+      // A container can answer while its engine still lists it as "created".
+      const auto serves = [&] {
+        return RunningContainers(engine->engine(), "web").size() == 1 &&
+               BackgroundClient::Ask(engine->engine().ip());
+      };
+      ASSERT_TRUE(Eventually(serves, 60s)) << engine->log();
     }
   }
   std::set<std::string> Containers() {
