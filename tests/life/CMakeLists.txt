@@ -60,7 +60,7 @@ life_suite(life_docker_releases_test faults --executor docker --machines m PLAY 
 life_suite(life_status_test faults PLAY open_shop lasting_fault:n3:4789 await_calm lasting_fault:n3:7946 await_calm
   lasting_fault:n3:4242 lasting_fault:n3:swarmd await_calm lasting_fault:n2:one-link no_serving_node await_calm)
 life_suite(life_downtime_test faults --machines m PLAY open_shop release:never-healthy:stop-first:2:same wait:40
-  release:never-healthy:start-first:1:same wait:20 release:good:stop-first:2:same await_calm)
+  release:never-healthy:start-first:1:same wait:20 power_cut:n1+wait:9 release:good:stop-first:2:same await_calm)
 life_suite(life_second_writers_test faults --machines mw PLAY renamed_image:n2:swarmctl renamed_image:n1:docker
   foreign_container:n1:swarmctl foreign_container:n2:docker open_shop clone_during_outage)
 set(passwords open_shop new_password:kill_swarmd:n1:during new_password:reboot:n2:during)

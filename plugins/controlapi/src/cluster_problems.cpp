@@ -63,8 +63,7 @@ void ClusterProblems::OnVerdicts(const task_counts::Changes& changes) {
     const bool is_healthy = verdict.state > State::kRunning ||
                             (verdict.state == State::kRunning && verdict.counts.missing == 0 &&
                              !task_counts::IsJob(verdict.service->spec()));
-    if (verdict.counts.running > 0 || verdict.counts.missing == 0)
-      down_since_.erase(verdict.service->id());
+    if (!IsDown(verdict)) down_since_.erase(verdict.service->id());
     if (is_healthy && !verdict.task && !RunsNowhere(verdict)) {
       verdicts_.erase(verdict.service->id());
     } else {

@@ -5,6 +5,7 @@
 #include "base/task_times.h"
 #include "kit/text.h"
 #include "problem_listing.h"
+#include "reasons/node_shutdown.h"
 #include "reasons/readiness.h"
 #include "reasons/reasons.h"
 #include "service/up_to_date.h"
@@ -180,15 +181,16 @@ TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now) 
 }
 
 std::optional<Downtime> DowntimeOf(const task_counts::Verdict& verdict, const View& view) {
-  // A job never has missing tasks.
-  if (verdict.counts.running > 0 || verdict.counts.missing == 0) return std::nullopt;
+  if (!IsDown(verdict)) return std::nullopt;
   Downtime out;
   TaskPtr last_ended;
+  bool is_stopping = false;
   int read = 0;
   (void)view.FindTasks(By::Service(verdict.service->id()), [&](const TaskPtr& task) {
     const pb::TaskState state = task->status.state;
     if (IsTerminal(state) && (!last_ended || TaskTimestamp(*task) > TaskTimestamp(*last_ended)))
       last_ended = task;
+    is_stopping = is_stopping || state == pb::RUNNING;
     if (task_counts::IsWaiting(*task) && (!out.next || state > out.next->status.state))
       out.next = task;
     const TaskTime changed = state >= pb::STARTING ? TaskTimestamp(*task) : task->created_at;
@@ -199,6 +201,8 @@ std::optional<Downtime> DowntimeOf(const task_counts::Verdict& verdict, const Vi
   const bool is_expected =
       last_ended ? last_ended->status.state == pb::COMPLETE && !task_counts::HasFailed(*last_ended)
                  : out.next->status.state < pb::STARTING;
+  out.is_unplanned = last_ended && !is_stopping &&
+                     (task_counts::HasFailed(*last_ended) || reasons::EndedWithNode(*last_ended));
   return is_expected ? std::nullopt : std::optional(out);
 }
 

@@ -26,7 +26,14 @@ TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now);
 struct Downtime {
   TaskPtr next;    // the waiting task that is closest to running
   WallTime since;  // the downtime has lasted at least since then
+  // Whether the last task failed or ended with its node. Such a downtime may have begun long before
+  // `since`: a node that was switched off reports the end of its tasks only when it returns.
+  bool is_unplanned = false;
 };
+inline bool IsDown(const task_counts::Verdict& verdict) {
+  // A job never has missing tasks.
+  return verdict.counts.running == 0 && verdict.counts.missing > 0;
+}
 // Returns nothing for a job, for a service whose last task has completed, and for a new service
 // whose tasks are still being prepared.
 std::optional<Downtime> DowntimeOf(const task_counts::Verdict& verdict, const View& view);

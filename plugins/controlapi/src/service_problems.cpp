@@ -182,7 +182,7 @@ void FindServiceProblems(const Verdict& verdict, const std::optional<Downtime>& 
           stuck->status.state == pb::RUNNING ? "does not answer yet" : "cannot start a task",
           access::ErrorWithoutValues(why, *stuck));
       AddWithAdvice(std::move(problem), verdict, *stuck, view, facts, now, out);
-    } else if (downtime && downtime->since < now - kSettleTime) {
+    } else if (downtime && (downtime->is_unplanned || downtime->since < now - kSettleTime)) {
       const Task& next = *downtime->next;
       const bool is_checked =
           next.status.state == pb::STARTING && reasons::HasHealthCheck(*next.spec);

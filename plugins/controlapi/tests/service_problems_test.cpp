@@ -2,6 +2,7 @@
 
 #include "cluster_problems.h"
 #include "fakes/world.h"
+#include "reasons/reasons.h"
 #include "swarm/times.h"
 #include "task_counts/tally.h"
 
@@ -128,6 +129,35 @@ TEST_F(DowntimeTest, LastsThroughAReleaseButNotThroughARecovery) {
   Put("second", pb::SHUTDOWN);
   Put("third", pb::STARTING);
   EXPECT_EQ(After(14s), "");
+}
+
+TEST_F(DowntimeTest, IsReportedAtOnceAfterAReboot) {
+  Put("old", pb::SHUTDOWN);
+  world_.EditTask("old", [](Task& task) { task.status.message = reasons::kNodeShutDownMessage; });
+  Put("new", pb::STARTING);
+  EXPECT_EQ(After(0s), kUnhealthy);
+}
+
+TEST_F(DowntimeTest, IsReportedAtOnceIfAReleaseReplacesAFailedTask) {
+  Put("old", pb::FAILED);
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    spec.mutable_task()->mutable_container()->set_image("web:2");
+  });
+  Put("new", pb::PREPARING);
+  EXPECT_EQ(After(0s), kNotStarted);
+}
+
+TEST_F(DowntimeTest, AnEarlierRebootDoesNotMakeAnUpdateAnOutage) {
+  Put("oldest", pb::SHUTDOWN);
+  world_.EditTask("oldest",
+                  [](Task& task) { task.status.message = reasons::kNodeShutDownMessage; });
+  Put("old", pb::RUNNING);
+  EXPECT_EQ(After(1h), "");
+  world_.EditTask("old", [](Task& task) { task.desired_state = pb::SHUTDOWN; });
+  Put("new", pb::READY);
+  EXPECT_EQ(After(1s), "");
+  Put("old", pb::SHUTDOWN);
+  EXPECT_EQ(After(1s), "");
 }
 
 TEST_F(DowntimeTest, TheDelayAfterACompletedTaskIsNoDowntime) {
