@@ -184,13 +184,14 @@ std::optional<Downtime> DowntimeOf(const task_counts::Verdict& verdict, const Vi
   if (!IsDown(verdict)) return std::nullopt;
   Downtime out;
   TaskPtr last_ended;
-  bool is_stopping = false;
+  WallTime last_failure;
   int read = 0;
   (void)view.FindTasks(By::Service(verdict.service->id()), [&](const TaskPtr& task) {
     const pb::TaskState state = task->status.state;
     if (IsTerminal(state) && (!last_ended || TaskTimestamp(*task) > TaskTimestamp(*last_ended)))
       last_ended = task;
-    is_stopping = is_stopping || state == pb::RUNNING;
+    if (task_counts::HasFailed(*task) || reasons::EndedWithNode(*task))
+      last_failure = std::max(last_failure, BoundedWallTime(TaskTimestamp(*task)));
     if (task_counts::IsWaiting(*task) && (!out.next || state > out.next->status.state))
       out.next = task;
     const TaskTime changed = state >= pb::STARTING ? TaskTimestamp(*task) : task->created_at;
@@ -201,8 +202,7 @@ std::optional<Downtime> DowntimeOf(const task_counts::Verdict& verdict, const Vi
   const bool is_expected =
       last_ended ? last_ended->status.state == pb::COMPLETE && !task_counts::HasFailed(*last_ended)
                  : out.next->status.state < pb::STARTING;
-  out.is_unplanned = last_ended && !is_stopping &&
-                     (task_counts::HasFailed(*last_ended) || reasons::EndedWithNode(*last_ended));
+  out.is_unplanned = last_ended && last_failure >= out.since - std::chrono::minutes(1);
   return is_expected ? std::nullopt : std::optional(out);
 }
 

@@ -26,8 +26,8 @@ TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now);
 struct Downtime {
   TaskPtr next;    // the waiting task that is closest to running
   WallTime since;  // the downtime has lasted at least since then
-  // Whether the last task failed or ended with its node. Such a downtime may have begun long before
-  // `since`: a node that was switched off reports the end of its tasks only when it returns.
+  // Whether a task failed or ended with its node at most a minute before `since`. The service may
+  // then have been down for much longer: each crash and each reboot leaves tasks with new times.
   bool is_unplanned = false;
 };
 inline bool IsDown(const task_counts::Verdict& verdict) {

@@ -140,6 +140,8 @@ TEST_F(DowntimeTest, IsReportedAtOnceAfterAReboot) {
 
 TEST_F(DowntimeTest, IsReportedAtOnceIfAReleaseReplacesAFailedTask) {
   Put("old", pb::FAILED);
+  world_.sim().RunFor(5s);
+  Put("waiting", pb::SHUTDOWN);
   world_.UpdateService("web", [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_container()->set_image("web:2");
   });
