@@ -298,5 +298,7 @@ def await_calm(life: Life) -> None:
     if life.counters["crash"] + life.counters["kill_helper"] + life.counters["crash_without_swarmd"] > 2:
         # From the product's view, that is a slow crash loop.
         excused += "|keeps crashing"
-    if left := life.monitor.lasting_problems(excused + "|^Service shop_web" * is_broken):
+    if is_broken:
+        excused += r"|^Service shop_web|^Domain shop\.localhost answers most requests with an error"
+    if left := life.monitor.lasting_problems(excused):
         raise Violation("calm", f"all has been well for a minute, but status says: {left}")
