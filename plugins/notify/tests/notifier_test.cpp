@@ -251,6 +251,7 @@ TEST_F(NotifierTest, AThousandServicesThatFailAtOnceMakeOneMessage) {
   world_.RunAssignedTasks();
   world_.AddService("s", 1);
   world_.AddTask("s", "s", [](Task& task) {
+    task.slot = 1;
     task.desired_state = pb::RUNNING;
     task.status.state = pb::PENDING;
     task.status.err = "no suitable node";
