@@ -269,10 +269,10 @@ TEST_F(NotifierTest, AThousandServicesThatFailAtOnceMakeOneMessage) {
     return Status::Ok();
   });
   LeadWithoutOrchestrator();
-  EXPECT_THAT(After(1min), ElementsAre(testing::ContainsRegex("and 9[0-9][0-9] more")));
+  EXPECT_THAT(After(30s), ElementsAre(testing::ContainsRegex("and 9[0-9][0-9] more")));
   world_.Stop();
   LeadWithoutOrchestrator();
-  EXPECT_THAT(After(1min), IsEmpty());
+  EXPECT_THAT(After(30s), IsEmpty());
 }
 
 TEST_F(NotifierTest, AFullDiskAlertStaysOpenWhileItsNodeIsDown) {
