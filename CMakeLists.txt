@@ -1,6 +1,6 @@
 # The table of contents: options, then the folders in dependency order.
 cmake_minimum_required(VERSION 4.4)
-project(swarmd VERSION 0.5.0 DESCRIPTION "Container orchestration you can take apart" LANGUAGES CXX)
+project(swarmd VERSION 0.6.0 DESCRIPTION "Container orchestration you can take apart" LANGUAGES CXX)
 
 option(SWARM_WERROR "Treat warnings as errors, on Debian 12 and 13" OFF)
 option(SWARM_TESTS "Build the tests" ON)

@@ -13,21 +13,31 @@ set(SWARM_MEMORY_SUITES
 set(SWARM_CROSS_SUITES base_helpers_test basics_test cron_test fuzz_smoke_test image_store_test swarmctl_reader_test
   wal_codec_test wal_fuzz_test wal_log_test)
 
-# swarm_share_program(<suite> <out> <source> ...): adds the sources to the one test program of this folder,
-# and sets <out> to its target. A script with the suite's name runs the cases of these sources.
+# swarm_share_program(<suite> <out> SOURCES ... CASES ...): adds the sources to the one test program of this folder,
+# and sets <out> to its target. A script with the suite's name runs it without the cases of the other suites.
 function(swarm_share_program suite out)
+  cmake_parse_arguments(ARG "" "" "SOURCES;CASES" ${ARGN})
   file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
   string(MAKE_C_IDENTIFIER ${folder}_suites program)
   if(NOT TARGET ${program})
     add_executable(${program})
     target_link_libraries(${program} PRIVATE swarm_shared_main)
   endif()
-  target_sources(${program} PRIVATE ${ARGN})
+  target_sources(${program} PRIVATE ${ARG_SOURCES})
   add_custom_target(${suite})
   add_dependencies(${suite} ${program})
-  list(JOIN ARGN " " sources)
+
+  set(own ${ARG_CASES})
+  foreach(source ${ARG_SOURCES})
+    cmake_path(ABSOLUTE_PATH source NORMALIZE)
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
+    list(APPEND own ${source})
+  endforeach()
+  set_property(TARGET ${program} APPEND PROPERTY SWARM_CASES ${own})
+  list(JOIN own , own)
+  set(others "$<JOIN:$<LIST:REMOVE_ITEM,$<TARGET_PROPERTY:${program},SWARM_CASES>,${own}>, >")
   file(GENERATE OUTPUT ${SWARM_TEST_OUTPUT_DIRECTORY}/${suite}
-    CONTENT "#!/bin/bash\nexec \"\$(dirname \"\$0\")/${program}\" \"\$@\" ${sources}\n"
+    CONTENT "#!/bin/bash -f\nexec \"\$(dirname \"\$0\")/${program}\" \"\$@\" ${others}\n"
     FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
   set(${out} ${program} PARENT_SCOPE)
 endfunction()
@@ -63,6 +73,24 @@ function(swarm_long_cases suite)
   endif()
 endfunction()
 
+# swarm_slow_cases(<suite> [EXCEPT <pattern> ...]): moves a suite with real programs to the stage `slow`, which CI
+# does not run. The cases under EXCEPT stay, and the others form the suite <suite>_slow. In the suite's folder.
+function(swarm_slow_cases suite)
+  if(NOT SWARM_TESTS)
+    return()
+  endif()
+  cmake_parse_arguments(ARG "" "" "EXCEPT" ${ARGN})
+  get_test_property(${suite} LABELS labels)
+  list(TRANSFORM labels REPLACE "^(integration|interop)$" slow)
+  if(ARG_EXCEPT)
+    list(JOIN ARG_EXCEPT : quick)
+    swarm_add_variant(${suite} ${suite}_slow tests/support/own-network -${quick})
+    set_property(TEST ${suite} APPEND PROPERTY ENVIRONMENT GTEST_FILTER=${quick})
+    string(APPEND suite _slow)
+  endif()
+  set_tests_properties(${suite} PROPERTIES LABELS "${labels}")
+endfunction()
+
 # swarm_add_stage_targets(<every target> ...)
 function(swarm_add_stage_targets)
   get_property(plugins GLOBAL PROPERTY SWARM_PLUGINS)
@@ -74,7 +102,8 @@ function(swarm_add_stage_targets)
   set(memory ${SWARM_MEMORY_SUITES})
   set(cross ${SWARM_CROSS_SUITES} swarm-executor-conformance swarm_template_python)
   # Suites with real programs may start or install anything but the suites of the stage `unit`.
-  set(program swarm_template_python)
+  get_property(program GLOBAL PROPERTY SWARM_PROGRAM_SUITES)
+  list(APPEND program swarm_template_python)
   get_property(unit GLOBAL PROPERTY SWARM_UNIT_PROGRAMS)
   foreach(target ${ARGN})
     get_target_property(type ${target} TYPE)

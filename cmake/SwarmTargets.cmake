@@ -5,6 +5,9 @@
 #   the label decides in which stage of ./test the suite runs
 #   unit and simulation also run under ASan+UBSan; TSAN marks what also runs under ThreadSanitizer
 #   WAITS marks suites with real programs that mostly wait: several run at once, each in its own network
+#   INCLUDE <folder> ... adds folders of headers
+#   In swarmd's own tree, the suites of a folder are linked into one program, unless they have ALONE or NO_MAIN.
+#   CASES <pattern> ... then names the suite's cases that a library defines, such as a conformance suite
 # In a plugin's name `-` is allowed; in its id it becomes `_`.
 
 # swarm_compile_alone(<target> <source> ...): each of these sources becomes an object file of its own. The
@@ -169,10 +172,14 @@ function(swarm_add_test name)
   if(NOT SWARM_TESTS)
     return()
   endif()
-  cmake_parse_arguments(ARG "NO_MAIN;TSAN;WAITS" "LABEL;TIMEOUT" "SOURCES;LINK;ENVIRONMENT" ${ARGN})
+  cmake_parse_arguments(ARG "ALONE;NO_MAIN;TSAN;WAITS" "LABEL;TIMEOUT" "SOURCES;LINK;INCLUDE;CASES;ENVIRONMENT" ${ARGN})
   set(program ${name})
-  if(SWARM_ONE_TEST_PROGRAM)
-    swarm_share_program(${name} program ${ARG_SOURCES})
+  # The stage `memory` builds only its own suites, and not their neighbours.
+  if(SWARM_SANITIZE STREQUAL "address" AND NOT name IN_LIST SWARM_MEMORY_SUITES)
+    set(ARG_ALONE ON)
+  endif()
+  if(TARGET swarm_api AND NOT ARG_ALONE AND NOT ARG_NO_MAIN)
+    swarm_share_program(${name} program SOURCES ${ARG_SOURCES} CASES ${ARG_CASES})
     set(command ${SWARM_TEST_OUTPUT_DIRECTORY}/${name})
   else()
     add_executable(${name} ${ARG_SOURCES})
@@ -182,6 +189,7 @@ function(swarm_add_test name)
     endif()
   endif()
   target_link_libraries(${program} PRIVATE ${ARG_LINK} swarm::core GTest::gtest GTest::gmock swarm_warnings)
+  target_include_directories(${program} PRIVATE ${ARG_INCLUDE})
   set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
   # Tests that were written for an installed SDK may rely on these headers without including them.
   if(NOT TARGET swarm_api)
@@ -205,7 +213,9 @@ function(swarm_add_test name)
   if(ARG_LABEL MATCHES "^(unit|simulation|conformance|fuzz)$")
     list(APPEND labels asan)
     set_property(GLOBAL APPEND PROPERTY SWARM_ASAN_SUITES ${name})
-    set_property(GLOBAL APPEND PROPERTY SWARM_UNIT_PROGRAMS ${program})
+    set_property(GLOBAL APPEND PROPERTY SWARM_UNIT_PROGRAMS ${name} ${program})
+  else()
+    set_property(GLOBAL APPEND PROPERTY SWARM_PROGRAM_SUITES ${name})
   endif()
   if(name IN_LIST SWARM_MEMORY_SUITES)
     list(APPEND labels memory)

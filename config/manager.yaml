@@ -3,7 +3,7 @@
 # the first. `swarmctl node join-command manager` there prints the command for the others.
 # `swarmd config default` lists every key. A key that is left out has its default.
 
-# The node waits outside of any cluster, runs images as containers, and carries overlay networks.
+# The node waits for `swarmctl init` or `swarmctl join`. Without this key, it creates a cluster.
 version: 3
 
 node:

@@ -1,10 +1,8 @@
 # The configuration of swarmd. Every key is listed with its default, which also applies if the key
 # is left out. Check a changed file with: swarmd config check FILE
 
-# Selects the defaults of this file. Without this key, a node has those of earlier releases: it
-# creates a cluster at its first start, runs the commands of tasks as host processes, and has no
-# overlay networks. In a cluster created with version 3, unlike version 2, tasks wait for the node
-# that has their volumes.
+# With version 2 or 3, a new node waits for `swarmctl init` or `swarmctl join`. With version 1 or
+# without this key, it creates a cluster at its first start, unless it has a join address.
 version: 3
 
 # This node.
@@ -60,8 +58,7 @@ listen:
     mode: "0660"
     # Group that owns the socket. Empty: the group swarmd runs as.
     group: ""
-    # Also accept HTTP/2 without TLS on the socket, which makes swarmctl faster. Before version 3,
-    # the default is false.
+    # Also accept HTTP/2 without TLS on the socket, which makes swarmctl faster.
     plaintext: true
 
 # How the node joins a cluster. Applies to its first start only.
@@ -94,7 +91,7 @@ plugins:
     use: raft
     # Time without a message from the leader after which the managers elect a new one. Heartbeats
     # are sent ten times as often. Set the same value on all managers. A group that contains Docker
-    # Engines uses 10s instead. Allowed: 100ms to 10m.
+    # Engines waits at least 3s. Allowed: 100ms to 10m.
     election_timeout: 1s
     # Ask the other managers whether an election can be won before starting one. false: always use
     # SwarmKit's timing, as a group with Docker Engines does.
@@ -570,8 +567,8 @@ plugins:
     # Serves docker and other clients of Docker's HTTP API.
     - use: dockerapi
       # Socket of this node's Docker Engine, as unix:///run/docker.sock. Clients then see its
-      # containers, images, networks and volumes too, and can do anything on this machine. auto:
-      # with `version` 2 or 3 the unix socket of the executor docker, otherwise none. Empty: none.
+      # containers, images, networks and volumes too, and can do anything on this machine. auto: the
+      # unix socket of the executor docker, if there is one. Empty: none.
       engine: auto
       # Address for clients on other machines, as 0.0.0.0:2376. They need a grant, or a certificate
       # of tls_ca. Empty: only the local socket.
@@ -590,17 +587,16 @@ plugins:
       # PEM file with CA certificates for registries, trusted in addition to the system's.
       registry_ca: ""
       # Whether containers of tasks that mount /var/run/docker.sock get this API in place of the
-      # engine's. auto: with version 2 or 3, or if `engine` is set. Tasks that ask for a viewer's
-      # socket get it unless this is never. One of: auto, always, never.
+      # engine's, and whether tasks can get a viewer's socket. auto means always. One of: auto,
+      # always, never.
       task_socket: auto
-      # With version 2 or 3, make /run/docker.sock a link to this API's socket, if that socket is in
-      # /run and the machine has no Docker Engine.
+      # Make /run/docker.sock a link to this API's socket, if that socket is in /run and the machine
+      # has no Docker Engine.
       link_docker_sock: true
     # Shows the cluster in a browser.
     - use: webview
       # Address of the web view, such as 127.0.0.1:4246. An address other than loopback needs
-      # tls_certificate. auto: 127.0.0.1:4246 if `version` is 2 or 3 and the port is free, and
-      # otherwise off. Empty: off.
+      # tls_certificate. auto: 127.0.0.1:4246 if the port is free, and otherwise off. Empty: off.
       listen: auto
       # File with the login token that gives full access. Empty: webview-token in the state folder,
       # which is created at the first start.
@@ -726,9 +722,6 @@ plugins:
       keep: 10
     # Runs jobs and restarts services on the schedules in their labels.
     - use: schedules
-      # Labels are ignored while the cluster's defaults have a lower version. An entry without this
-      # key has 1, so it acts in every cluster. Allowed: 1 to 3.
-      min_defaults: 3
       # Default time zone of schedules, such as Europe/Berlin.
       zone: UTC
       # A run that begins at most this much after its time counts as on time. A later run counts as
@@ -736,9 +729,6 @@ plugins:
       on_time: 1m
     # Scales services according to their load.
     - use: autoscaler
-      # Labels are ignored while the cluster's defaults have a lower version. An entry without this
-      # key has 1, so it acts in every cluster. Allowed: 1 to 3.
-      min_defaults: 3
       # Address of the Prometheus server, such as http://prometheus:9090. It may contain a user and
       # a password. Empty: services are scaled by CPU and memory only.
       server: ""
@@ -765,9 +755,6 @@ plugins:
       selector: ""
     # Updates services when their tag points to a new image in the registry.
     - use: image-updates
-      # Labels are ignored while the cluster's defaults have a lower version. An entry without this
-      # key has 1, so it acts in every cluster. Allowed: 1 to 3.
-      min_defaults: 3
       # How often each image is checked in its registry. Allowed: 10s to 720h.
       interval: 5m
       # Maximum number of requests per minute to all registries together. With many images, each
@@ -786,9 +773,6 @@ plugins:
       tls_ca: ""
     # Rebalances tasks after nodes return or join.
     - use: rebalancer
-      # Labels are ignored while the cluster's defaults have a lower version. An entry without this
-      # key has 1, so it acts in every cluster. Allowed: 1 to 3.
-      min_defaults: 3
       # Move only the tasks of services with the label swarm.rebalance=true. An entry that omits
       # this key means false.
       only_labelled: true

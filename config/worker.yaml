@@ -2,7 +2,7 @@
 # `swarmd config default` lists every key. A key that is left out has its default. The settings of
 # managers take effect if the node is promoted.
 
-# The node runs images as containers, and carries overlay networks.
+# The node never creates a cluster by itself.
 version: 3
 
 node:

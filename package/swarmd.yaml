@@ -1,8 +1,7 @@
 # The configuration of the service swarmd. `swarmd config default` lists every key. A key that is left
 # out has its default. After a change: swarmd config check /etc/swarmd/swarmd.yaml, and restart the service.
 
-# The node runs containers, has overlay networks, and waits for `swarmctl init` or `swarmctl join`.
-# In a cluster that it creates, tasks wait for the node that has their volumes.
+# The node waits for `swarmctl init` or `swarmctl join`. Without this key, it creates a cluster.
 version: 3
 
 listen:

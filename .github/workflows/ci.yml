@@ -52,6 +52,9 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: tools/install-toolchain ${{ github.event_name == 'schedule' && '--cross' || '' }}
       - if: github.event_name != 'schedule'
         run: .ci/run

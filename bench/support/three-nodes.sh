@@ -54,8 +54,8 @@ node: {hostname: n$1, state_dir: $folder/n$1/state}
 listen: {remote: "192.168.79.$1:2377", control: {socket: $folder/n$1/swarmd.sock}}
 plugins:
   path: [$build/plugins]
+  executor: [{use: process}]
   network: {use: overlay}
-  components: [{use: defaults}, {use: gateway}]
 END
   on "$1" "$build/bin/swarmd" --config "$folder/n$1/swarmd.yaml" \
     ${2:+--join-addr 192.168.79.1:2377 --join-token "$2"} &> "$folder/n$1/log" &
@@ -78,7 +78,10 @@ mkdir "$folder"/n{1,2,3}
 for node in 2 3; do "start_$make" "$node" "$(at 1 swarm join-token -q worker)" > /dev/null; done
 
 at 1 network create --driver overlay back > /dev/null
-create() { at 1 service create --quiet --no-resolve-image --network back "$@" > /dev/null; }
+# Docker Engines ignore the label.
+create() {
+  at 1 service create --quiet --no-resolve-image --label swarm.executor=process --network back "$@" > /dev/null
+}
 
 # Replaces the networks by some with room for 4,000 tasks.
 widen_networks() {

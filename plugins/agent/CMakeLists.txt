@@ -11,7 +11,7 @@ swarm_add_plugin(agent
           src/restart_rules.cpp src/shutdown.cpp src/worker_reboot.cpp src/worker_restarts.cpp
           src/local_calls.cpp src/local_stream.cpp src/own_tasks_unit.cpp src/port_check.cpp
           src/kept_output.cpp src/output_archive.cpp src/output_scan.cpp
-  LINK swarm::api swarm_attachment swarm_conditions swarm_network_report swarm_constraint swarm_defaults swarm_reasons swarm_slots swarm_jobs swarm_csi swarm_base swarm_task_link swarm_template
+  LINK swarm::api swarm_attachment swarm_conditions swarm_network_report swarm_constraint swarm_peers swarm_reasons swarm_slots swarm_jobs swarm_csi swarm_base swarm_task_link swarm_template
        swarm_volume_mounts swarm_task_io swarm_own_tasks swarm_plugin_list swarm_privileges swarm_mesh swarm_task_output)
 
 swarm_add_test(agent_parts_test LABEL unit

@@ -5,7 +5,7 @@ swarm_add_plugin(autoscaler
 swarm_add_test(autoscaler_test LABEL unit
   SOURCES tests/answers_test.cpp tests/decision_test.cpp tests/labels_test.cpp tests/scaling_test.cpp
           tests/usage_window_test.cpp
-  LINK swarm_defaults autoscaler_lib swarm_fakes)
+  LINK autoscaler_lib swarm_fakes)
 swarm_add_test(autoscaler_server_test LABEL unit TSAN
   SOURCES tests/server_test.cpp
   LINK autoscaler_lib swarm_fake_engine swarm_core_internal)

@@ -4,7 +4,6 @@
 #include <iterator>
 
 #include "automation/label_admission.h"
-#include "automation/min_defaults.h"
 #include "autoscaler.h"
 #include "prometheus.h"
 #include "swarm/component.h"
@@ -19,7 +18,6 @@ constexpr std::int64_t kSecond = 1'000'000'000;
 constexpr std::int64_t kDay = 86'400 * kSecond;
 
 constexpr swarm::SettingDescriptor kSettings[] = {
-    swarm::automation::kMinDefaultsSetting,
     {.key = "server",
      .type = SettingType::kString,
      .default_value = "",
@@ -71,10 +69,10 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       settings.GetDuration("settle"),
       static_cast<double>(settings.GetInteger("tolerance")) / 100,
       {settings.GetDuration("cooldown"), window, settings.GetString("selector")}};
-  return swarm::automation::MakeLabelComponent(
-      host, "autoscaler",
+  return swarm::MakeComponent(
+      host, {"autoscaler", {swarm::Table::kService}},
       [options, server, reports, author = swarm::automation::Author(host, "autoscaler"),
-       &runtime = host.runtime()](swarm::ComponentContext& context, bool) {
+       &runtime = host.runtime()](swarm::ComponentContext& context) {
         return std::make_unique<autoscaler::Autoscaler>(
             context, options,
             server.url.empty() ? nullptr : autoscaler::MakePrometheus(runtime, server), reports,
@@ -94,14 +92,17 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateAdmission(swarm::InstanceC
               .WithContext(metric.label + " of service " + spec.annotations().name());
         }
         return swarm::Status::Ok();
-      },
-      swarm::automation::MinDefaultsOf(host)));
+      }));
 }
 
-swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& host) {
-  return swarm::automation::DeclareLabelsOf(
-      host, swarm::autoscaler::kPrefix,
-      {"min", "max", "cpu", "memory", "query", "target", "cooldown"});
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& /*host*/) {
+  return swarm::DeclareLabels({{"swarm.autoscale.min"},
+                               {"swarm.autoscale.max"},
+                               {"swarm.autoscale.cpu"},
+                               {"swarm.autoscale.memory"},
+                               {"swarm.autoscale.query"},
+                               {"swarm.autoscale.target"},
+                               {"swarm.autoscale.cooldown"}});
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {

@@ -5,7 +5,7 @@ swarm_add_plugin(backup
           src/expiry.cpp src/generations.cpp src/last_policy.cpp src/restic.cpp src/restore_stack.cpp
           src/restore_volumes.cpp src/save.cpp src/save_volumes.cpp src/slot_volumes.cpp src/verify.cpp
   LINK swarm::kit swarm_access_roles swarm_audit_roles swarm_automation swarm_backup_file swarm_base
-       swarm_constraint swarm_defaults swarm_jobs swarm_consensus swarm_cron swarm_images_role swarm_registry swarm_rollout
+       swarm_constraint swarm_jobs swarm_consensus swarm_cron swarm_images_role swarm_registry swarm_rollout
        swarm_spec swarm_machine_check swarm_task_wire swarm_volume_mounts)
 
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)

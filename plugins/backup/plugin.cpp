@@ -26,7 +26,7 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
 
 Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext& /*host*/) {
   return std::unique_ptr<Instance>(std::make_unique<automation::LabelAdmission>(
-      [](const pb::ServiceSpec& spec) { return PolicyOf(spec).error; }, 3));
+      [](const pb::ServiceSpec& spec) { return PolicyOf(spec).error; }));
 }
 
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext& /*host*/) {

@@ -11,14 +11,14 @@ swarm_add_plugin(controlapi
     src/request_limits.cpp src/deployments.cpp src/reviewed_write.cpp src/cluster_problems.cpp src/problem_service.cpp
     src/problem_listing.cpp src/service_advice.cpp src/service_problems.cpp src/node_problems.cpp
     src/network_problems.cpp src/check_runner.cpp
-  LINK swarm_attachment swarm_network_report swarm_access_roles swarm_admission_servers swarm_conditions swarm_plugin_list PkgConfig::absl_strings swarm_cron swarm_mesh swarm_task_counts swarm_task_wire swarm_cfssl swarm_consensus swarm_constraint swarm_defaults swarm_reasons swarm_slots swarm_jobs swarm_spec swarm_privileges swarm_registry swarm_rollout swarm_secret_driver swarm_base swarm_template swarm_validation swarm_pki)
+  LINK swarm_attachment swarm_network_report swarm_access_roles swarm_admission_servers swarm_conditions swarm_plugin_list PkgConfig::absl_strings swarm_cron swarm_mesh swarm_task_counts swarm_task_wire swarm_cfssl swarm_consensus swarm_constraint swarm_peers swarm_reasons swarm_slots swarm_jobs swarm_spec swarm_privileges swarm_registry swarm_rollout swarm_secret_driver swarm_base swarm_template swarm_validation swarm_pki)
 swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/external_ca_test.cpp
           tests/service_spec_test.cpp tests/service_statuses_test.cpp tests/task_lists_test.cpp
           tests/deployments_test.cpp tests/volumes_test.cpp tests/request_limits_test.cpp
-          tests/service_problems_test.cpp
+          tests/node_problems_test.cpp tests/service_problems_test.cpp
   LINK controlapi_lib swarm_fakes swarm_test_support)
-swarm_add_test(controlapi_conformance_test LABEL conformance
+swarm_add_test(controlapi_conformance_test LABEL conformance CASES Control*Suite.*
   SOURCES tests/advice_test.cpp tests/conformance_test.cpp
   LINK controlapi_descriptor swarm_control_conformance swarm_test_support)
 swarm_add_test(watch_test LABEL unit

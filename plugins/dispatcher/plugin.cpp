@@ -4,9 +4,10 @@
 
 namespace {
 
+// The plugin ca migrates the store, which must happen before any agent gets a task.
 constexpr swarm::UnitDescriptor kUnits[] = {
     swarm::UnitOf<swarm::dispatcher::Dispatcher>(swarm::Scope::kLeader, "store/1,consensus/1",
-                                                 "logbroker"),
+                                                 "ca,logbroker"),
 };
 
 }  // namespace

@@ -12,7 +12,7 @@ constexpr swarm::SettingDescriptor kSettings[] = {
     {"engine", SettingType::kString, "auto",
      "Socket of this node's Docker Engine, as unix:///run/docker.sock. Clients then see its "
      "containers, images, networks and volumes too, and can do anything on this machine. auto: "
-     "with `version` 2 or 3 the unix socket of the executor docker, otherwise none. Empty: none."},
+     "the unix socket of the executor docker, if there is one. Empty: none."},
     {"listen", SettingType::kString, "\"\"",
      "Address for clients on other machines, as 0.0.0.0:2376. They need a grant, or a "
      "certificate of tls_ca. Empty: only the local socket."},

@@ -31,7 +31,7 @@ if(SWARM_TESTS)
     SOURCES tests/allowance_test.cpp tests/connect_test.cpp tests/controller_test.cpp
             tests/outage_test.cpp tests/fake_engine.cpp tests/cluster_images_test.cpp
     LINK executor_docker_lib swarm_executor_conformance_rigs)
-  swarm_add_test(executor_docker_conformance_test LABEL conformance
+  swarm_add_test(executor_docker_conformance_test LABEL conformance CASES */ExecutorSuite.*
     SOURCES tests/docker_conformance_test.cpp tests/fake_engine.cpp
     LINK executor_docker_lib swarm_executor_conformance)
   swarm_add_test(docker_engine_test LABEL interop TIMEOUT 900 NO_MAIN WAITS

@@ -3,7 +3,7 @@ swarm_add_plugin(executor-oci
   SOURCES src/container_controller.cpp src/container_setup.cpp src/devices.cpp src/oci_executor.cpp
           src/runtime_spec.cpp src/seccomp_compiler.cpp src/seccomp_profile.cpp src/seccomp_rules.cpp
           src/apparmor.cpp src/requirements.cpp
-  LINK swarm_images_role swarm_privileges swarm_supervisor swarm_base swarm_constraint swarm_defaults swarm_machine_check
+  LINK swarm_images_role swarm_privileges swarm_supervisor swarm_base swarm_constraint swarm_machine_check
        PkgConfig::seccomp)
 
 add_executable(swarm-container
@@ -21,13 +21,13 @@ target_link_libraries(swarm-logs PRIVATE swarm_supervisor_plan OpenSSL::SSL swar
 install(TARGETS swarm-logs RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(swarm-container swarm-logs)
 
-swarm_add_test(executor_oci_test LABEL unit TSAN
+swarm_add_test(executor_oci_test LABEL unit TSAN CASES */ExecutorSuite.*
   SOURCES tests/conformance_test.cpp tests/faults_test.cpp tests/fields_test.cpp tests/mounts_test.cpp
           tests/setup_test.cpp tests/spec_fields_test.cpp tests/confinement_test.cpp
   LINK executor_oci_lib swarm_executor_conformance swarm_core_internal swarm_fakes
        swarm_supervisor_rig swarm_test_support swarm_spec_fields swarm_volume_client)
 swarm_with_debians_kernel(executor_oci_test "DebiansKernel/*")
-swarm_add_test(executor_oci_access_test LABEL conformance WAITS SOURCES tests/access_test.cpp
+swarm_add_test(executor_oci_access_test LABEL conformance WAITS CASES */ExecSuite.* */FilesSuite.* */PortsSuite.* */UsageSuite.* SOURCES tests/access_test.cpp
   LINK executor_oci_lib swarm_executor_access_conformance swarm_core_internal swarm_fakes
        swarm_supervisor_rig swarm_test_support)
 swarm_add_test(executor_oci_logs_test LABEL integration WAITS SOURCES tests/log_driver_test.cpp

@@ -8,7 +8,7 @@ install(TARGETS swarm-task RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(swarm-task swarm-copy)
 add_dependencies(swarm_executor_process swarm-task)
 if(SWARM_TESTS)
-  swarm_add_test(executor_process_conformance_test LABEL conformance TSAN
+  swarm_add_test(executor_process_conformance_test LABEL conformance TSAN CASES */ExecutorSuite.*
     SOURCES tests/process_conformance_test.cpp
     LINK executor_process_lib swarm_executor_conformance swarm_supervisor_rig swarm_core_internal)
   swarm_add_test(executor_process_parts_test LABEL unit
@@ -21,7 +21,7 @@ if(SWARM_TESTS)
             tests/logs_test.cpp tests/networks_test.cpp tests/process_executor_test.cpp tests/volumes_test.cpp
     LINK executor_process_descriptor swarm_executor_conformance_rigs swarm_core_internal
          swarm_fakes swarm_supervisor_rig swarm_test_support swarm_volume_client)
-  swarm_add_test(executor_process_access_test LABEL conformance WAITS SOURCES tests/access_test.cpp
+  swarm_add_test(executor_process_access_test LABEL conformance WAITS CASES */ExecSuite.* */FilesSuite.* */PortsSuite.* */UsageSuite.* SOURCES tests/access_test.cpp
     LINK executor_process_lib swarm_executor_access_conformance swarm_core_internal
          swarm_supervisor_rig swarm_test_support)
   # What the executor's own restart in mid-start is proved with: a process that can be killed.

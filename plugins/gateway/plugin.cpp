@@ -49,9 +49,9 @@ constexpr SettingDescriptor kSettings[] = {
 };
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
-  return DeclareProblems(&FindCertificateProblems, &FindUnprotectedSites,
-                         kAlertsRecord.Unreadable(), kHostRecords.Unreadable(),
-                         kSettingsRecord.Unreadable(), kStateRecord.Unreadable());
+  return DeclareProblems(&FindCertificateProblems, kAlertsRecord.Unreadable(),
+                         kHostRecords.Unreadable(), kSettingsRecord.Unreadable(),
+                         kStateRecord.Unreadable());
 }
 
 void CheckMachine(const Settings& settings, machine_check::Report& report) {

@@ -1,6 +1,5 @@
 // The descriptor of the component that rolls out new images.
 #include "swarm/plugin.h"
-#include "automation/min_defaults.h"
 #include "image_updates.h"
 #include "options.h"
 #include "registry/transport.h"
@@ -17,7 +16,6 @@ constexpr std::int64_t kSecond = 1'000'000'000;
 constexpr swarm::Duration kRegistryTimeout = std::chrono::seconds(20);
 
 constexpr SettingDescriptor kSettings[] = {
-    swarm::automation::kMinDefaultsSetting,
     {"interval", SettingType::kDuration, "5m", "How often each image is checked in its registry.",
      kSecond * 10, kSecond * 3600 * 24 * 30},
     {"questions_per_minute", SettingType::kInteger, "60",
@@ -46,20 +44,20 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
   std::string authorities =
       swarm::registry::AuthoritiesOf(options.node) +
       swarm::registry::ReadAuthorities(host.runtime().files(), options.tls_ca, host.logger());
-  return swarm::automation::MakeLabelComponent(
-      host, "image-updates",
+  return swarm::MakeComponent(
+      host, {"image-updates", {swarm::Table::kService}},
       [&host, author = swarm::automation::Author(host, "image-updates"),
        options = std::move(options),
-       authorities = std::move(authorities)](swarm::ComponentContext& context, bool switched) {
+       authorities = std::move(authorities)](swarm::ComponentContext& context) {
         auto transport =
             swarm::registry::MakeTransport(host.runtime(), kRegistryTimeout, authorities);
-        return std::make_unique<image_updates::ImageUpdates>(
-            context, host.runtime().clock(), options, std::move(transport), author, switched);
+        return std::make_unique<image_updates::ImageUpdates>(context, host.runtime().clock(),
+                                                             options, std::move(transport), author);
       });
 }
 
-swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& host) {
-  return swarm::automation::DeclareLabelsOf(host, swarm::image_updates::kLabel, {""});
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& /*host*/) {
+  return swarm::DeclareLabels({{swarm::image_updates::kLabel}});
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {

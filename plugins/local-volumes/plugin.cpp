@@ -79,7 +79,7 @@ class VolumeAdmission final : public Provides<Admission> {
   Status Check(const ServiceRequest& request) noexcept override {
     SWARM_RETURN_IF_ERROR(labels_.Check(request));
     if (request.objects == nullptr) return Status::Ok();
-    if (KeepsData(*request.objects)) SWARM_RETURN_IF_ERROR(mount_count_.Check(request));
+    SWARM_RETURN_IF_ERROR(mount_count_.Check(request));
     return CheckNoSecondWriter(*request.objects, ties_, request.spec, request.stored);
   }
 
@@ -95,9 +95,7 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
   if (!own) return Status(Code::kFailedPrecondition, "this plugin can run only inside a node");
   SWARM_ASSIGN_OR_RETURN(TieCache * ties, VolumeAffinity::FindTies(host));
   return MakeComponent(
-      host,
-      {"local-volumes",
-       {Table::kCluster, Table::kNode, Table::kService, Table::kTask, Table::kResource}},
+      host, {"local-volumes", {Table::kNode, Table::kService, Table::kTask, Table::kResource}},
       [&host, own, ties, admissions = host.FindAll(Admission::kRole)](ComponentContext& context) {
         return std::make_unique<VolumeService>(context, host, own, admissions, *ties);
       });

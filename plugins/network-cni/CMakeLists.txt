@@ -8,6 +8,6 @@ swarm_add_test(network_cni_test LABEL unit
   LINK network_cni_lib swarm_core_internal swarm_test_support)
 swarm_add_test(network_cni_fuzz_test LABEL fuzz SOURCES tests/fuzz_test.cpp LINK network_cni_lib)
 # With Debian's containernetworking-plugins.
-swarm_add_test(network_cni_conformance_test LABEL conformance
+swarm_add_test(network_cni_conformance_test LABEL conformance CASES */NetworkSuite.*
   SOURCES tests/cni_conformance_test.cpp
   LINK network_cni_lib swarm_network_conformance swarm_core_internal)

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "candidacy_unit.h"
 #include "consensus/saved_wal.h"
 #include "raft_consensus.h"
 #include "settings.h"
@@ -41,9 +42,17 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateTiming(swarm::InstanceCont
       raft == nullptr ? nullptr : raft->membership()));
 }
 
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateCandidacy(swarm::InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(auto* store, context.Require<swarm::Store>(swarm::kStoreRole));
+  SWARM_ASSIGN_OR_RETURN(auto* consensus, context.Require<swarm::Consensus>(swarm::kConsensusRole));
+  return std::unique_ptr<swarm::Instance>(std::make_unique<swarm::raft::CandidacyUnit>(
+      dynamic_cast<swarm::raft::RaftConsensus*>(consensus), *store, context.node()));
+}
+
 constexpr swarm::UnitDescriptor kUnits[] = {
     {"consensus/1", swarm::Scope::kManager, "", "", Create},
     {"component/1", swarm::Scope::kLeader, "store/1,consensus/1", "", CreateTiming},
+    {"component/1", swarm::Scope::kManager, "store/1,consensus/1", "controlapi", CreateCandidacy},
     swarm::UnitOf<swarm::consensus::SavedWal>(swarm::Scope::kNode),
 };
 

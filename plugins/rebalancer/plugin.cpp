@@ -17,7 +17,6 @@ using swarm::SettingType;
 constexpr std::int64_t kSecond = 1'000'000'000;
 
 constexpr swarm::SettingDescriptor kSettings[] = {
-    swarm::automation::kMinDefaultsSetting,
     {"only_labelled", SettingType::kBool, "false",
      "Move only the tasks of services with the label swarm.rebalance=true. An entry that omits "
      "this key means false."},
@@ -45,24 +44,21 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       settings.GetDuration("patience"),
       static_cast<std::uint64_t>(settings.GetInteger("difference")),
       host.Find<swarm::constraint::PlacementAffinity>(),
-      swarm::automation::MinDefaultsOf(host),
       settings.GetBool("only_labelled")};
   return swarm::MakeComponent(
-      host,
-      {"rebalancer",
-       {swarm::Table::kCluster, swarm::Table::kNode, swarm::Table::kService, swarm::Table::kTask}},
+      host, {"rebalancer", {swarm::Table::kNode, swarm::Table::kService, swarm::Table::kTask}},
       [options](swarm::ComponentContext& context) {
         return std::make_unique<swarm::rebalancer::Rebalancer>(context, options);
       });
 }
 
-swarm::Result<std::unique_ptr<swarm::Instance>> CreateAdmission(swarm::InstanceContext& host) {
-  return std::unique_ptr<swarm::Instance>(std::make_unique<swarm::automation::LabelAdmission>(
-      &swarm::rebalancer::CheckLabels, swarm::automation::MinDefaultsOf(host)));
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateAdmission(swarm::InstanceContext& /*host*/) {
+  return std::unique_ptr<swarm::Instance>(
+      std::make_unique<swarm::automation::LabelAdmission>(&swarm::rebalancer::CheckLabels));
 }
 
-swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& host) {
-  return swarm::automation::DeclareLabelsOf(host, swarm::rebalancer::kPrefix, {""});
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& /*host*/) {
+  return swarm::DeclareLabels({{std::string(swarm::rebalancer::kPrefix)}});
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {

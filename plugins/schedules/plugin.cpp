@@ -4,7 +4,6 @@
 #include <iterator>
 
 #include "automation/label_admission.h"
-#include "automation/min_defaults.h"
 #include "cron/zone.h"
 #include "hung_runs.h"
 #include "schedule.h"
@@ -20,7 +19,6 @@ using swarm::SettingType;
 constexpr std::int64_t kSecond = 1'000'000'000;
 
 constexpr swarm::SettingDescriptor kSettings[] = {
-    swarm::automation::kMinDefaultsSetting,
     {"zone", SettingType::kString, "UTC", "Default time zone of schedules, such as Europe/Berlin."},
     {"on_time", SettingType::kDuration, "1m",
      "A run that begins at most this much after its time counts as on time. A later run counts as "
@@ -33,10 +31,10 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
                                     host.settings().GetDuration("on_time")};
   const auto zone = swarm::cron::Zone::Find(options.zone);
   if (!zone.ok()) return zone.status().WithContext("setting zone");
-  return swarm::automation::MakeLabelComponent(
-      host, "schedules",
-      [options, author = swarm::automation::Author(host, "schedules")](
-          swarm::ComponentContext& context, bool) {
+  return swarm::MakeComponent(
+      host, {"schedules", {swarm::Table::kService}},
+      [options,
+       author = swarm::automation::Author(host, "schedules")](swarm::ComponentContext& context) {
         return std::make_unique<swarm::schedules::Schedules>(context, options, author);
       });
 }
@@ -45,13 +43,15 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateAdmission(swarm::InstanceC
   return std::unique_ptr<swarm::Instance>(std::make_unique<swarm::automation::LabelAdmission>(
       [zone = host.settings().GetString("zone")](const swarm::pb::ServiceSpec& spec) {
         return swarm::schedules::ReadSchedule(spec, zone).status();
-      },
-      swarm::automation::MinDefaultsOf(host)));
+      }));
 }
 
-swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& host) {
-  return swarm::automation::DeclareLabelsOf(host, swarm::schedules::kPrefix,
-                                            {"", "zone", "overlap", "missed", "on-deploy"});
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& /*host*/) {
+  return swarm::DeclareLabels({{"swarm.schedule"},
+                               {"swarm.schedule.zone"},
+                               {"swarm.schedule.overlap"},
+                               {"swarm.schedule.missed"},
+                               {"swarm.schedule.on-deploy"}});
 }
 
 swarm::Result<std::unique_ptr<swarm::Instance>> CreateProblemCheck(swarm::InstanceContext& host) {

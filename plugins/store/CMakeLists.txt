@@ -13,6 +13,6 @@ if(SWARM_TESTS)
     LINK store_lib swarm_fakes swarm_test_support)
   swarm_add_test(store_threads_test LABEL unit TSAN
     SOURCES tests/threads_test.cpp LINK store_lib swarm_fakes swarm_core_internal)
-  swarm_add_test(store_conformance_test LABEL conformance
+  swarm_add_test(store_conformance_test LABEL conformance CASES */StoreSuite.*
     SOURCES tests/conformance_test.cpp LINK store_lib swarm_store_conformance)
 endif()

@@ -11,8 +11,7 @@ using swarm::SettingType;
 constexpr swarm::SettingDescriptor kSettings[] = {
     {"listen", SettingType::kString, "auto",
      "Address of the web view, such as 127.0.0.1:4246. An address other than loopback needs "
-     "tls_certificate. auto: 127.0.0.1:4246 if `version` is 2 or 3 and the port is free, and "
-     "otherwise off. Empty: off."},
+     "tls_certificate. auto: 127.0.0.1:4246 if the port is free, and otherwise off. Empty: off."},
     {"token_file", SettingType::kString, "\"\"",
      "File with the login token that gives full access. Empty: webview-token in the state "
      "folder, which is created at the first start."},

@@ -13,6 +13,7 @@
 #include "cli/registration.h"
 #include "contexts/contexts.h"
 #include "described/commands.h"
+#include "manager/adapter.h"
 #include "output/words.h"
 #include "output/wrap.h"
 
@@ -158,8 +159,8 @@ class Session {
       return warnings_.empty() ? Bad("hint: if this command belongs to a plugin, the leader lacks "
                                      "that plugin: see `swarmctl plugin ls --cluster`")
                                : Status::Ok();
-    if (fetched.code() == Code::kUnimplemented && (known || flags.Given("socket")))
-      return Bad("commands of plugins need swarmd 0.4 or later, on this manager and on the leader");
+    if (IsLacking(fetched) && (known || flags.Given("socket")))
+      return Bad("commands of plugins need swarmd on this manager and on the leader");
     if (known) return {Code::kUnavailable, Explained(fetched, socket)};
     if (!flags.Given("socket")) return Status::Ok();
     return Bad("cannot ask the cluster for the commands of its plugins: " +

@@ -81,7 +81,7 @@ TEST_F(DescribedCommandsTest, TakesArgumentsAndFlags) {
   EXPECT_THAT(Run({"pins", "add", "a", "b", "--count=-1"}).err, HasSubstr("--count must be"));
   EXPECT_THAT(Run({"pins", "add", "a", "b", "--mode=x"}).err, HasSubstr("one of soft, very-hard"));
   Refuse("Add", {Code::kUnimplemented, "unknown service"});
-  EXPECT_THAT(Run({"pins", "add", "a", "b"}).err, HasSubstr("lacks the plugin p,"));
+  EXPECT_THAT(Run({"pins", "add", "a", "b"}).err, HasSubstr("lacks the plugin p "));
 }
 
 TEST_F(DescribedCommandsTest, ListsAndCompletes) {
@@ -109,8 +109,8 @@ TEST_F(DescribedCommandsTest, BuiltInDescribedCommandsNeedNoCluster) {
   EXPECT_THAT(Run({"gateway", "disable", "x"}).err, HasSubstr("disable command takes no arg"));
   EXPECT_THAT(Run({"plugin", "restart"}).err, HasSubstr("plugin name missing"));
   EXPECT_TRUE(manager_->calls.empty());
-  manager_->answers["DisableAuthority"] = [](auto&) { return Status(Code::kUnimplemented, "?"); };
-  EXPECT_THAT(Run({"gateway", "disable"}).err, HasSubstr("the leader serves no domains"));
+  Refuse("DisableAuthority", {Code::kUnimplemented, "unknown service"});
+  EXPECT_THAT(Run({"gateway", "disable"}).err, HasSubstr("the cluster serves no domains"));
 }
 
 TEST_F(DescribedCommandsTest, NoDescriptionControlsTheTerminal) {

@@ -222,7 +222,9 @@ TEST_F(TopTest, HandlesKeysWhileAUsageCallHangs) {
 }
 
 constexpr const char* kLargeSummary = R"(
-  services { service_id: "s" tasks: 90000 running: 80000 } nodes { node_id: "n1" running: 70000 }
+  services { service_id: "s" tasks: 90000 running: 80000
+             verdict { state: "failing" reason: "no node" wanted: 11 } }
+  nodes { node_id: "n1" running: 70000 }
   sample { id: "t7" slot: 7 service_id: "s" service_annotations { name: "web" }
            desired_state: RUNNING status { state: PENDING err: "no node" } })";
 
@@ -239,7 +241,7 @@ TEST_F(TopTest, AsksForNoMoreThanASampleOfALargeCluster) {
               testing::ElementsAre("t7"));
 }
 
-TEST_F(TopTest, SamplesAGrowingClusterUntilAnOlderLeaderTakesOver) {
+TEST_F(TopTest, SamplesAGrowingClusterUntilADockerEngineTakesOver) {
   pb::ListTasksResponse many;
   while (many.tasks_size() <= 5000) many.add_tasks()->set_id(std::to_string(many.tasks_size()));
   Answer("ListTasks", many);

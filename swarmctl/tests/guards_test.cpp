@@ -311,7 +311,7 @@ TEST_F(GuardsTest, ANumberThatDoesNotFitIsRefusedWithItsValue) {
 TEST_F(GuardsTest, ALostLeaderIsNotTakenForALostSocket) {
   for (const char* text : {"the connection to 10.0.0.1:4242 was lost",
                            "failed to connect to 10.0.0.1:4242: Connection refused"}) {
-    Refuse("ListNodes", {Code::kUnavailable, text});
+    Refuse("ListNodes", {Code::kUnavailable, text, Cause::kPeerUnreachable});
     EXPECT_THAT(Run({"node", "ls"}).err,
                 testing::StartsWith(std::string("Error: ") + text +
                                     "\nhint: this manager cannot reach the leader"));

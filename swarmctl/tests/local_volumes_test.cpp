@@ -101,7 +101,10 @@ TEST_F(LocalVolumesTest, RemovePrefersAClusterVolumeAndForceDeletesNoLocalVolume
   Add("data");
   EXPECT_THAT(Run({"volume", "rm", "-f", "data"}).err, HasSubstr("swarmctl volume forget data`"));
   Answer("ListVolumes", Make<pb::ListVolumesResponse>("volumes { id: 'data1' }"));
-  EXPECT_THAT(Run({"volume", "rm", "data"}).err, HasSubstr("`swarmctl volume rm data --node w1`"));
+  EXPECT_THAT(removed_, ElementsAre());
+  EXPECT_EQ(Run({"volume", "rm", "data"}).out, "data\n");
+  EXPECT_THAT(removed_, ElementsAre("data")) << "a name wins over the prefix of an ID";
+  removed_.clear();
   Answer("ListVolumes", Make<pb::ListVolumesResponse>(
                             "volumes { id: 'csi' spec { annotations { name: 'data' } } }"));
   Answer("RemoveVolume", pb::RemoveVolumeResponse());
@@ -252,7 +255,7 @@ TEST_F(LocalVolumesTest, DrainAndRemovalNameTheData) {
   for (int i = 0; i < 30; ++i) Add("more");
   Answer("RemoveNode", pb::RemoveNodeResponse());
   const auto named = AllOf(HasSubstr("  a\\nFAKE on w1, 2.0 KiB, used by db\n"),
-                           HasSubstr("and 11 more"), HasSubstr("on other nodes without it"));
+                           HasSubstr("and 11 more"), HasSubstr("Its tasks wait"));
   EXPECT_THAT(Run({"node", "drain", "w1"}).err, named);
   EXPECT_THAT(Run({"node", "update", "w1", "--availability", "drain"}).err, named);
   EXPECT_THAT(Run({"node", "rm", "w1"}).err, named);
@@ -294,7 +297,7 @@ TEST_F(LocalVolumesTest, BasicCommandsWorkIfTheLeaderLacksLocalVolumes) {
   Transfer("ListLocalVolumes", {}, {Code::kUnimplemented, "unknown service"});
   const Outcome listed = Run({"volume", "ls"});
   EXPECT_EQ(listed.exit_code, 0);
-  EXPECT_THAT(listed.err, HasSubstr("Docker Engine"));
+  EXPECT_THAT(listed.err, HasSubstr("lacks the plugin local-volumes"));
   EXPECT_EQ(Run({"volume", "inspect", "a"}).err, "Error: volume a not found\n");
   EXPECT_EQ(Run({"node", "drain", "w1"}).err, "");
   EXPECT_THAT(Run({"node", "drain", "w1", "--move-volumes"}).err, HasSubstr("was not drained"));

@@ -136,16 +136,13 @@ TEST_F(NetworkCheckTest, DoesNotSayThatAllIsWellBeforeAllHaveMeasured) {
   EXPECT_EQ(CheckOf(nodes, 0), "b has not measured yet; ask again in half a minute\n");
 }
 
-TEST_F(NetworkCheckTest, SaysWhatOlderNodesAndEnginesLeaveUntried) {
+TEST_F(NetworkCheckTest, SaysWhatEnginesLeaveUntried) {
   auto nodes = ThreeNodes("10.0.0.1 10.0.0.2 10.0.0.3");
   SetLabel(nodes.mutable_nodes(0), "swarm.network.tried", "tunnels mtu/1280 forwarding");
-  nodes.mutable_nodes(1)->mutable_description()->mutable_engine()->mutable_labels()->erase(
-      "swarm.network.tried");
   EXPECT_EQ(
       CheckOf(nodes, 0),
-      "b runs only a part of the checks; upgrade its swarmd\nc does not check its connections: "
-      "only "
-      "swarmd does, not Docker\nNo faults: 2 nodes reach all others\nTried: gossip, tunnels, "
+      "c does not check its connections: only swarmd does, not Docker\nNo faults: 2 nodes reach "
+      "all others\nTried: gossip, tunnels, "
       "packets of 1280 bytes, forwarding on 1 of 2 nodes\nNot tried: published TCP ports, other "
       "published ports, encryption, the fragmented packets that IPv6 needs at this MTU, paths from "
       "Docker Engines, changes of the last minute\n");

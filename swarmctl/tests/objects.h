@@ -17,4 +17,14 @@ M Make(const std::string& text) {
   return out;
 }
 
+// Without a release, the manager is a Docker Engine.
+inline docker::swarmkit::v1::Node MakeManager(const std::string& name, const std::string& release) {
+  auto node = Make<docker::swarmkit::v1::Node>("role: MANAGER description { engine {} }");
+  node.set_id("id-" + name);
+  node.mutable_description()->set_hostname(name);
+  auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+  if (!release.empty()) labels["swarm.agent-version"] = release;
+  return node;
+}
+
 }  // namespace swarm::ctl

@@ -251,7 +251,6 @@ TEST_F(OutputTest, SummarisesACluster) {
 Name        : default
 Orchestration settings:
   Task history entries: 5
-  Defaults: version 1
 Dispatcher settings:
   Dispatcher heartbeat period: 5s
 Certificate Authority settings:
@@ -552,17 +551,6 @@ TEST_F(OutputTest, JudgesServicesByTheirTasksUnderADockerEngine) {
             "0/1 failing exit 1\n1/90000 starting \n");
 }
 
-TEST_F(OutputTest, JudgesServicesByCountsAndASampleUnderAnEarlierRelease) {
-  Answer("ListServices", Make<pb::ListServicesResponse>(kWebAndAgent));
-  Answer("GetTaskSummary", Make<swarmd::v1::GetTaskSummaryResponse>(R"(
-    services { service_id: "s1" tasks: 90000 running: 81000 }
-    services { service_id: "s2" tasks: 5 running: 5 wanted: 5 }
-    sample { service_id: "s1" slot: 7 status { state: PENDING err: "no node" } })"));
-  EXPECT_EQ(Run({"service", "ls", "--format", kVerdictFields}).out,
-            "5/5 running \n81000/90000 failing no node\n");
-  EXPECT_EQ(manager_->calls["ListTasks"], 0);
-}
-
 TEST_F(OutputTest, ListsServicesWithoutTasksOrNodesIfTheLeaderHasVerdicts) {
   Answer("ListServices", Make<pb::ListServicesResponse>(kWebAndAgent));
   Answer("GetTaskSummary", Make<swarmd::v1::GetTaskSummaryResponse>(R"(
@@ -591,7 +579,7 @@ TEST_F(OutputTest, ReadsALongListOfTasksInParts) {
   EXPECT_EQ(Run({"task", "ls", "-q"}).out, "a\nb\n");
   manager_->stream_end = {Code::kUnavailable, "the leader is gone"};
   EXPECT_NE(Run({"task", "ls", "-q"}).exit_code, 0);
-  // Through a follower of an earlier release.
+  // Through a Docker Engine that follows.
   manager_->stream.clear();
   manager_->stream_end = {Code::kUnimplemented, "unknown service"};
   EXPECT_EQ(Run({"task", "ls", "-q"}).out, "whole\n");
@@ -678,7 +666,7 @@ TEST_F(OutputTest, DeployLeavesOutOnlyADefaultNetworkThatNobodyNeeds) {
   };
   const auto networks_after = [this](const std::string& file, const std::string& warning) {
     files_["/c.yaml"] = file;
-    const Outcome outcome = Run({"stack", "deploy", "-c", "/c.yaml", "s"});
+    const Outcome outcome = Run({"stack", "deploy", "-c", "/c.yaml", "s", "--no-validate"});
     EXPECT_EQ(outcome.exit_code, 0);
     EXPECT_NE(outcome.err.find(warning), std::string::npos) << outcome.err;
     return Request<pb::CreateServiceRequest>("CreateService").spec().task().networks_size();
@@ -691,7 +679,7 @@ TEST_F(OutputTest, DeployLeavesOutOnlyADefaultNetworkThatNobodyNeeds) {
       1);
 }
 
-TEST_F(OutputTest, CreateWarnsOfAnImageThatIsIgnored) {
+TEST_F(OutputTest, CreateWarnsIfNoNodeRunsImages) {
   Answer("ListNodes",
          Make<pb::ListNodesResponse>(
              R"(nodes { description { hostname: "n1" engine { engine_version: "process" } } })"));
@@ -699,8 +687,8 @@ TEST_F(OutputTest, CreateWarnsOfAnImageThatIsIgnored) {
     annotations { name: "web" } task { container { image: "alpine" args: "id" } } } })"));
   const Outcome outcome = Run({"service", "create", "alpine", "id"});
   EXPECT_EQ(outcome.out, "s\n");
-  EXPECT_TRUE(
-      outcome.err.starts_with("Warning: service web: the image alpine is ignored on node n1"))
+  EXPECT_TRUE(outcome.err.starts_with(
+      "Warning: service web: no node can run it yet; missing: a default executor that runs images"))
       << outcome.err;
 }
 

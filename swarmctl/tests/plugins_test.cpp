@@ -21,7 +21,6 @@ class PluginCommandTest : public CommandTest {
     Add("m1", pb::MANAGER, "0.3.0", "raft,rules@1.2;executor-oci");
     Add("m3", pb::MANAGER, "0.3.0", "audit,raft;executor-oci");
     Add("engine", pb::WORKER, "", "");
-    Add("old", pb::WORKER, "0.2.0", "");
     for (int i = 1; i <= 1000; ++i) {
       Add("w" + std::to_string(i), pb::WORKER, "0.3.0", "raft,rules@1.2;executor-oci");
     }
@@ -58,10 +57,6 @@ Without:  rules 1.2
 
 Workers:  engine
 Plugins:  unknown (a Docker Engine, or a node that has not reported)
-
-Workers:  old
-Version:  0.2.0
-Plugins:  unknown (this version does not report them)
 )");
   EXPECT_THAT(outcome.err, HasSubstr("  rules: m3 lacks it; m1 and m2 have 1.2\n"));
   EXPECT_THAT(Run({"plugin", "ls", "--no-trunc"}).out, HasSubstr("w1000\n"));
@@ -70,7 +65,7 @@ Plugins:  unknown (this version does not report them)
 TEST_F(PluginCommandTest, JsonAndTemplatesHaveOneEntryForEachNode) {
   const auto all =
       nlohmann::json::parse(Run({"plugin", "ls", "--cluster", "--format", "json"}).out);
-  ASSERT_EQ(all.size(), 1005U);
+  ASSERT_EQ(all.size(), 1004U);
   EXPECT_TRUE(all[0]["plugins"].is_null());
   EXPECT_EQ(all[1]["plugins"].dump(), R"({"executor-oci":"0.3.0","raft":"0.3.0","rules":"1.2"})");
   EXPECT_THAT(Run({"plugin", "ls", "--cluster", "--format", "{{.Name}}={{.Plugins}}"}).out,

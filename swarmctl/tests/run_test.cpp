@@ -323,8 +323,8 @@ TEST_F(RunTest, SaysWhoMayUseASocket) {
 }
 
 TEST_F(RunTest, SendsThoseWhoAskAWorkerToAManager) {
-  Refuse("ListNodes",
-         {Code::kUnavailable, "Control is not served here: this node is not a manager"});
+  Refuse("ListNodes", {Code::kUnavailable, "Control is not served here: this node is not a manager",
+                       Cause::kNotManager});
   EXPECT_NE(Run({"node", "ls"}).err.find("\nhint: run swarmctl on a manager"), std::string::npos);
 }
 

@@ -16,6 +16,8 @@ namespace swarm::daemon {
 namespace {
 
 constexpr const char* kChoiceFile = "/default-executor";
+// Tells a folder that has no choice, or whose choice a user has removed, from an earlier release's.
+constexpr const char* kChosenFile = "/executor-chosen";
 // The timeout is long, because with socket activation the engine starts only at the first
 // connection.
 constexpr timeval kEngineTimeout = {20, 0};
@@ -64,6 +66,12 @@ bool EngineAnswers(std::string_view engine, bool* is_snap) {
   return true;
 }
 
+bool RanProcessesByDefault(const std::string& state_dir) {
+  std::error_code unknown;
+  return std::filesystem::exists(state_dir + "/executor-process", unknown) &&
+         !std::filesystem::exists(state_dir + kChosenFile, unknown);
+}
+
 }  // namespace
 
 DefaultExecutor::DefaultExecutor(const Flags& flags)
@@ -74,31 +82,48 @@ DefaultExecutor::DefaultExecutor(const Flags& flags)
   }
 }
 
-Result<std::string> DefaultExecutor::Choose(const std::string& state_dir) {
+Result<std::string> DefaultExecutor::Choose(const std::string& state_dir, bool unversioned) {
   state_dir_ = state_dir;
   std::ifstream file(state_dir + kChoiceFile);
-  remembered_ = file.is_open();
-  if (!remembered_)
+  const auto choose_anew = [this] {
+    remembered_ = false;
     return chosen_ =
                asks_engine_ && EngineAnswers(engine_, &is_snap_) && !is_snap_ ? "docker" : "oci";
+  };
+  remembered_ = file.is_open();
+  if (!remembered_ && unversioned && RanProcessesByDefault(state_dir)) return chosen_ = "process";
+  if (!remembered_) return choose_anew();
   // Parse the file leniently, because the error message below asks people to edit it.
   std::string bytes(64, '\0');
   file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   bytes.resize(static_cast<std::size_t>(file.gcount()));
   if (const auto words = config::FindTokens(bytes, "", ""); words.ok()) chosen_ = words->front();
-  if (chosen_ == "docker" || chosen_ == "oci") return chosen_;
+  if (chosen_ == "process" && !unversioned) return choose_anew();
+  if (chosen_ == "docker" || chosen_ == "oci" || chosen_ == "process") return chosen_;
   return Status(
       Code::kInvalidArgument,
       state_dir + kChoiceFile +
-          " says neither docker nor oci; write one of them, or remove the file to let the "
+          " says neither docker, oci nor process; write one of them, or remove the file to let the "
           "node choose again");
 }
 
-Status DefaultExecutor::Remember(FileSystem& files, const Logger& logger) const {
-  if (chosen_.empty() || remembered_) return {};
-  const std::string path = state_dir_ + kChoiceFile;
-  Status saved = files.CreateDirectory(state_dir_, 0700);
-  if (saved.ok()) saved = WriteFileAtomically(files, path, chosen_ + "\n", 0600);
+Status DefaultExecutor::Remember(const std::string& state_dir, FileSystem& files,
+                                 const Logger& logger) const {
+  const std::string path = state_dir + kChoiceFile;
+  const bool is_new = !chosen_.empty() && !remembered_;
+  Status saved = files.CreateDirectory(state_dir, 0700);
+  if (saved.ok() && is_new) saved = WriteFileAtomically(files, path, chosen_ + "\n", 0600);
+  if (saved.ok() && !files.Exists(state_dir + kChosenFile))
+    saved = WriteFileAtomically(files, state_dir + kChosenFile, "", 0600);
+  // A node that has run before must also start on a full disk. Its next start then tries again.
+  if (!is_new) return {};
+  if (chosen_ == "process") {
+    logger.Warn(
+        "this node keeps the default executor process, so it runs no images. To change that, "
+        "upgrade all managers, remove the file, and restart swarmd; processes stay processes",
+        {{"file", path}});
+    return {};
+  }
   if (!saved.ok()) return saved.WithContext("node.state_dir");
   if (is_snap_) {
     logger.Info("the Docker Engine is a snap, so this node uses the executor oci",
@@ -115,6 +140,7 @@ std::string DefaultExecutor::Note() const {
   if (chosen_.empty()) return "";
   if (remembered_)
     return "the executor auto is " + chosen_ + ", as " + state_dir_ + kChoiceFile + " says";
+  if (chosen_ == "process") return "the executor auto stays process, as in the earlier release";
   return "the executor auto becomes docker if an engine answers at " + engine_ +
          " at the first start, else oci";
 }

@@ -11,6 +11,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <iostream>
 #include <iterator>
 #include <set>
@@ -132,7 +133,7 @@ class Program {
   }
 
   bool Load(const std::string& file, config::NodeConfig* out) {
-    std::string text(ChecksMachine() ? "version: 3" : config::BuiltInConfig());
+    std::string text;
     if (!file.empty()) {
       auto read = ReadConfig(file);
       if (!read.ok()) {
@@ -146,9 +147,9 @@ class Program {
       std::cerr << ErrorLines(added.status().message());
       return false;
     }
-    config::LoadResult loaded = config::Load(
-        text, file.empty() ? config::kBuiltInName : file, flags_.overrides, Finder(),
-        [this](const std::string& state_dir) { return executor_.Choose(state_dir); }, *added);
+    config::LoadResult loaded =
+        config::Load(text, file.empty() ? config::kBuiltInName : file, flags_.overrides, Finder(),
+                     std::bind_front(&DefaultExecutor::Choose, &executor_), *added);
     for (const std::string& error : loaded.errors) std::cerr << ErrorLines(error);
     *out = std::move(loaded.config);
     return loaded.errors.empty();
@@ -188,10 +189,6 @@ class Program {
       std::cerr << "Warning: " << warning << "\n";
     std::cout << flags_.check_file << ": OK, " << config.plugins.size() << " plugins\n";
     ExplainPlugins(config, std::cout);
-    if (config.version < 2) {
-      std::cout << "Note: without `version: 3` this file has the defaults of earlier releases; "
-                   "`swarmd config default` explains the difference\n";
-    }
     if (const std::string note = executor_.Note(); !note.empty())
       std::cout << "Note: " << note << "\n";
     return 0;

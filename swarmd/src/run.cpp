@@ -205,7 +205,8 @@ int RunNode(config::NodeConfig config, PluginFinder& plugins, const DefaultExecu
 
   auto runtime = MakeRuntime({});
   Watchdog watchdog(*runtime, logger, service_manager, kFatal);
-  if (const Status saved = executor.Remember(runtime->files(), logger); !saved.ok())
+  if (const Status saved = executor.Remember(config.node.state_dir, runtime->files(), logger);
+      !saved.ok())
     return fail(saved);
   Monitoring monitoring(config.listen, *runtime, logger.ForModule("monitoring"), *levels);
   rpc::NetworkOptions network_options;

@@ -7,7 +7,7 @@ set(SWARM_NOT_AS_DEPLOYER
   # It creates a service outside of any stack.
   StackMountsTest.RemovingWithVolumesDeletesOnlyTheStacksOwn
   # Its service mounts the volumes of two stacks.
-  SwarmctlVolumesTest.WithEarlierDefaultsADrainTakesAllVolumesOfATaskAlong
+  SwarmctlVolumesTest.ADrainTakesAllVolumesOfATaskAlong
   # A deployer could run this one, but it needs a Docker Engine, which costs too much time.
   BadReleasesTest.ADockerEngine*)
 

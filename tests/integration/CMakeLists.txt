@@ -1,6 +1,4 @@
 # Suites with real programs, sockets and processes, in one folder for each subject.
-# The suites of a folder are compiled into one program, and each runs in a process of its own.
-set(SWARM_ONE_TEST_PROGRAM ON)
 include(AsDeployer.cmake)
 
 # A script that makes its own namespaces with a module of tests/support. Further arguments go to the script.

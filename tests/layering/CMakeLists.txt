@@ -9,7 +9,8 @@ if(SWARM_TESTS)
   set_tests_properties(tidy_test PROPERTIES LABELS lint TIMEOUT 3600 RUN_SERIAL ON
     ENVIRONMENT SWARM_BUILD_DIR=${CMAKE_BINARY_DIR})
   add_test(NAME python_lint_test COMMAND ${CMAKE_SOURCE_DIR}/tools/lint-python)
-  set_tests_properties(python_lint_test PROPERTIES LABELS lint TIMEOUT 600)
+  add_test(NAME script_lint_test COMMAND ${CMAKE_SOURCE_DIR}/tools/lint-scripts)
+  set_tests_properties(python_lint_test script_lint_test PROPERTIES LABELS lint TIMEOUT 600)
   # As tools/packages does it.
   add_test(NAME without_tests_test COMMAND ${CMAKE_COMMAND} -S ${CMAKE_SOURCE_DIR}
     -B ${CMAKE_BINARY_DIR}/without_tests -G Ninja -DCMAKE_BUILD_TYPE=Release -DSWARM_TESTS=OFF)

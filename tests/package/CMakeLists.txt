@@ -31,6 +31,8 @@ swarm_add_script_test(plugin_install_test package try-plugins "${release}")
 swarm_add_script_test(plugin_upgrade_test upgrade try-plugins "${release} ${earlier}")
 swarm_add_script_test(upgrade_test upgrade try-packages "${release} ${earlier}")
 swarm_add_script_test(rolling_upgrade_test upgrade try-upgrade "${earlier} ${release}")
+swarm_add_script_test(live_upgrade_test upgrade try-live-upgrade "${earlier} ${release} 3")
+swarm_add_script_test(migrating_upgrade_test upgrade try-live-upgrade "${earlier} ${release} 1")
 swarm_add_script_test(volume_upgrade_test upgrade try-volume-upgrade "${earlier} ${release}")
 swarm_add_script_test(stack_upgrade_test upgrade try-stack-upgrade "${earlier} ${release}")
 

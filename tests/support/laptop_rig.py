@@ -22,7 +22,7 @@ def until(condition):
 
 
 class LaptopRig(unittest.TestCase):
-    config = "{}"  # the YAML file of each manager
+    plugins = "control: [{use: defaults}, {use: webview, listen: '127.0.0.1:0'}]"  # of each new manager
     on_client = ()  # what starts a program on the host of swarmctl
 
     def start(self, name, *command):
@@ -57,10 +57,16 @@ class LaptopRig(unittest.TestCase):
         self.await_line(*sshd, "Server listening")
 
     def start_manager(self, number, *flags):
+        """Without flags, the manager creates a cluster. The managers share a host, so they have no overlay
+        networks."""
+        (self.home / "swarmd.yaml").write_text(
+            "{version: 3, plugins: {executor: [{use: process}], network: {use: none}, " + self.plugins + "}}")
         socket = "/run/swarmd.sock" if number == 1 else f"/run/m{number}.sock"
         process, log = self.start(f"m{number}", BIN / "swarmd", "-d", self.home / f"m{number}", "--hostname",
                                   f"m{number}", "--listen-remote-api", f"127.0.0.{number}:4242",
                                   "--listen-control-api", socket, "-c", self.home / "swarmd.yaml", *flags)
+        if not flags:
+            subprocess.run([BIN / "swarmctl", "-s", socket, "init"], capture_output=True, check=True)
         self.await_line(process, log, "node is ready")
         return process
 
@@ -90,7 +96,6 @@ class LaptopRig(unittest.TestCase):
     def setUp(self):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
         self.env = {"PATH": os.environ["PATH"], "HOME": str(self.home), "XDG_RUNTIME_DIR": "/run"}
-        (self.home / "swarmd.yaml").write_text(self.config)
         self.start_sshd()
         self.first = self.start_manager(1)
         token = re.search(r"SWMTKN\S+", self.ctl("node", "join-command", "manager"))[0]

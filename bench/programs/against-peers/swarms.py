@@ -206,8 +206,6 @@ class Swarmd(Swarm):
         self.build, self.executor = build, executor
         # A copy of a build would otherwise load the libraries of the original.
         os.environ["LD_LIBRARY_PATH"] = f"{build}/lib"
-        # That release refuses a file of version 3.
-        self.defaults = 2 if "swarmd 0.2." in run(build / "bin/swarmd", "--version") else 3
 
     def start_server(self, host: Host) -> Server:
         executor: dict[str, object] = {"use": "oci", "cgroup_parent": host.cgroup}
@@ -216,7 +214,7 @@ class Swarmd(Swarm):
             load_image(host, engine)
             executor = {"use": "docker", "engine": f"unix://{engine.api}", "pull": "never"}
         (host.folder / "swarmd.yaml").write_text(json.dumps({
-            "version": self.defaults,
+            "version": 3,
             "node": {"hostname": host.name, "state_dir": str(host.folder / "state")},
             "listen": {"remote": f"{host.address}:{PORT}",
                        "control": {"socket": str(host.folder / "swarmd.sock")}},

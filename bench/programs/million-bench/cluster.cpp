@@ -76,7 +76,8 @@ Cluster::Cluster(std::string build, std::string folder, std::int64_t limit)
       timeout_seconds_(limit),
       network_(rpc::MakeNetwork({})) {
   std::filesystem::create_directory(folder_);
-  std::ofstream(folder_ + "/swarmd.yaml") << "plugins: {executor: [{use: sim, default: true}]}\n";
+  std::ofstream(folder_ + "/swarmd.yaml")
+      << "plugins: {executor: [{use: sim, default: true}], network: {use: none}}\n";
 }
 
 Cluster::~Cluster() {

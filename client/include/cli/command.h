@@ -65,8 +65,9 @@ class Invocation {
 // What a compiled group adds to the commands that a .proto file of this program describes for it.
 struct DescribedChildren {
   // Answers a call in place of a manager that lacks the method, or says why the call has failed.
+  // May be null.
   std::function<Result<Payload>(Invocation&, std::string_view method, const Payload& request)>
-      if_unimplemented;
+      if_lacking = nullptr;
   std::string missing_argument = {};  // the error of a command with for_each
 };
 

@@ -60,8 +60,10 @@ class Mailbox {
 class Answers {
  public:
   using Message = Result<std::optional<Payload>>;
+  using Reword = std::function<Status(const Status& error)>;
 
-  explicit Answers(std::shared_ptr<ClientStream> stream) : stream_(std::move(stream)) {}
+  explicit Answers(std::shared_ptr<ClientStream> stream, Reword reword = nullptr)
+      : stream_(std::move(stream)), reword_(std::move(reword)) {}
   // The next message, or nothing after the last.
   Message Next();
   // Whether Next() has something to return, after `patience` at the latest.
@@ -71,9 +73,11 @@ class Answers {
   Mailbox<Message>& Asked();
 
   const std::shared_ptr<ClientStream> stream_;
+  const Reword reword_;
   std::shared_ptr<Mailbox<Message>> next_;  // while it is asked for
 };
 
+// Errors pass through manager/adapter.h, except those of Begin and OpenStream.
 // Threading: one thread, on which it blocks.
 class Client {
  public:

@@ -89,7 +89,7 @@ std::string ErrorText(const Status& status, const std::string& socket) {
     case Code::kUnimplemented:
       if (status.cause() == Cause::kUnknownMethod) {
         return text + "\nhint: the manager at " + socket +
-               " runs a version that does not support this command";
+               " does not support this command; it may be a Docker Engine";
       }
       return text;
     case Code::kUnknown:

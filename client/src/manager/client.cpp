@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/long_lists.h"
+#include "manager/adapter.h"
 
 namespace swarm::ctl {
 namespace {
@@ -40,6 +41,7 @@ Mailbox<Answers::Message>& Answers::Asked() {
 Answers::Message Answers::Next() {
   Message out = Asked().Take();
   next_.reset();
+  if (!out.ok() && reword_) return reword_(out.status());
   return out;
 }
 
@@ -89,11 +91,13 @@ Result<Payload> Client::Wait(const std::string& method, Payload request) {
     Result<Payload> list = box->Take();
     if (!base::IsReferralToParts(list.status())) return list;
     list = JoinParts(Open(base::kListTasksInParts, request));
-    // A follower of an earlier release passes the referral on, but cannot follow it.
-    if (list.status().code() != Code::kUnimplemented) return list;
+    // A Docker Engine that follows passes the referral on, but cannot follow it.
+    if (!IsLacking(list.status())) return list;
   }
   SWARM_ASSIGN_OR_RETURN(const auto box, Begin(method, std::move(request)));
-  return box->Take();
+  Result<Payload> reply = box->Take();
+  if (!reply.ok()) return Adapt(*this, FullName(method), reply.status());
+  return reply;
 }
 
 Result<Answers> Client::Open(const std::string& method, Payload request, Metadata metadata) {
@@ -103,7 +107,9 @@ Result<Answers> Client::Open(const std::string& method, Payload request, Metadat
   auto stream = channel_->Open(FullName(method), std::move(options));
   stream->Send(std::move(request), [](bool) {});
   stream->CloseSend();
-  return Answers(std::move(stream));
+  return Answers(std::move(stream), [this, name = FullName(method)](const Status& error) {
+    return ExplainLack(*this, name, error);
+  });
 }
 
 Result<std::shared_ptr<ClientStream>> Client::OpenStream(const std::string& method) {

@@ -39,7 +39,8 @@ constexpr CauseText kImpliedCauseTexts[] = {
     {Cause::kUnknownMethod, kStart, "unknown method", Code::kUnimplemented},
     {Cause::kUnknownMethod, kStart, "unknown service", Code::kUnimplemented}};
 
-// The first matching row wins.
+// The first matching row wins. kWrongKey must not be guessed from a text, because that cause makes
+// the node delete a key file.
 constexpr CauseText kPeerCauseTexts[] = {
     {Cause::kSequenceConflict, kAnywhere, store_errors::kSequenceConflict},
     {Cause::kNameConflict, kAnywhere, store_errors::kNameConflict},
@@ -63,18 +64,7 @@ constexpr CauseText kPeerCauseTexts[] = {
     {Cause::kNotServedNow, kStart, "more than one redirect to leader", Code::kResourceExhausted},
     {Cause::kPeerUnreachable, kStart, "connection error: ", Code::kUnavailable},
     {Cause::kPeerUnreachable, kStart, "transport is closing", Code::kUnavailable},
-    {Cause::kPeerUnreachable, kStart, "error reading from server: ", Code::kUnavailable},
-    // Only our older releases send the remaining texts. kWrongKey must not be guessed from a text,
-    // because that cause makes the node delete a key file.
-    {Cause::kPeerUnreachable, kStart, "failed to connect to ", Code::kUnavailable},
-    {Cause::kPeerUnreachable, kStart, "the connection to ", Code::kUnavailable},
-    {Cause::kNotManager, kAnywhere, "not a manager", Code::kUnavailable},
-    {Cause::kNotServedNow, kAnywhere, " is not served here now", Code::kUnavailable},
-    {Cause::kNotServedNow, kWhole, "the control API of this manager is stopping"},
-    {Cause::kSafeMode, kAnywhere, " is in safe mode"},
-    {Cause::kClonedNode, kAnywhere, "two machines have the identity", Code::kAlreadyExists},
-    {Cause::kOtherLog, kAnywhere, " has another log of this cluster", Code::kFailedPrecondition},
-    {Cause::kListTooLong, kStart, "the list may be too long for one message", Code::kOutOfRange}};
+    {Cause::kPeerUnreachable, kStart, "error reading from server: ", Code::kUnavailable}};
 
 struct PhraseText {
   Phrase phrase;
@@ -110,8 +100,6 @@ constexpr PhraseText kPhrases[] = {
     {Phrase::kPullBegins, kStart, "Pulling from"},
     {Phrase::kLayerComplete, kWhole, "Pull complete"},
     {Phrase::kLayerComplete, kWhole, "Already exists"},
-    {Phrase::kProxyWarning, kStart, "the prox"},
-    {Phrase::kAddressEvent, kAnywhere, " has the address "},
     {Phrase::kCannotEncrypt, kAnywhere, " cannot encrypt its overlay traffic: "}};
 
 }  // namespace
@@ -138,10 +126,6 @@ bool Says(std::string_view text, Phrase phrase) {
 
 bool NamesRemovedNode(std::string_view message, std::string_view node_id) {
   return Has(message, kAnywhere, "node " + std::string(node_id) + " was removed from swarm");
-}
-
-bool WarnsOfSecret(std::string_view warning, std::string_view secret_name) {
-  return warning.starts_with("the secret " + std::string(secret_name) + " ");
 }
 
 std::string_view WarningAtEndOfLogs(std::string_view message) {

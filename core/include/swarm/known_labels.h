@@ -28,9 +28,6 @@ struct KnownLabel {
   std::string key;
   // A label that works in two places is listed twice.
   LabelPlace place = LabelPlace::kService;
-  // The plugin ignores the label in clusters whose configuration `version` is lower than this (see
-  // swarm/config_version.h).
-  int min_defaults = 1;
 };
 
 // Threading: [any].

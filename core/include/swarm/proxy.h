@@ -4,9 +4,7 @@
 // when the call did not arrive, and answers before the caller's time is up.
 #pragma once
 
-#include <memory>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "swarm/export.h"
@@ -42,22 +40,5 @@ class SWARM_EXPORT RouteFinder {
   // Asked for each call, and again while the call waits or after it could not be delivered.
   virtual Route Find(const CallContext& call) noexcept = 0;
 };
-
-// The role's first version, whose plugins forward calls themselves. The core marks a call that does
-// not name its caller as one from nobody, or the leader would take this manager for the caller.
-// Threading: [any]; must not block.
-class SWARM_EXPORT Proxy {
- public:
-  static constexpr const char* kRole = "proxy/1";
-
-  virtual ~Proxy();
-  // Calls `here` when this manager leads. Else it passes the call on, or answers why it cannot. A
-  // call that was passed on before is never passed on again.
-  virtual void Unary(CallContextPtr context, Payload request, UnaryReply reply,
-                     std::shared_ptr<UnaryHandler> here) noexcept = 0;
-  virtual void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> here) noexcept = 0;
-};
-
-inline constexpr std::string_view kProxyRole = Proxy::kRole;
 
 }  // namespace swarm

@@ -40,9 +40,9 @@ enum class Code : std::uint8_t {
 // is made, and ask for it instead of searching the message.
 //
 // A cause travels with the answer to a call, also through a manager that forwards the call. If the
-// peer is a Docker Engine or an older release, the rpc layer derives the cause from the peer's
-// text. Causes marked "local" describe the files and connections of this process, so they do not
-// travel. The numbers are part of the protocol: append new causes.
+// peer is a Docker Engine, the rpc layer derives the cause from the peer's text. Causes marked
+// "local" describe the files and connections of this process, so they do not travel. The numbers
+// are part of the protocol: append new causes.
 enum class Cause : std::uint8_t {
   kOther = 0,
   kUnknownAuthority = 1,        // local: the peer's certificate leads to none of the trusted roots
@@ -60,7 +60,7 @@ enum class Cause : std::uint8_t {
   kNodeRemoved = 13,
   kSafeMode = 14,
   kInUse = 15,
-  kUnknownMethod = 16,       // the peer is of an earlier release, or lacks a plugin
+  kUnknownMethod = 16,       // the peer is a Docker Engine, or lacks a plugin
   kNotConnected = 17,        // local: no connection was made, and no other cause says why
   kConnectionLost = 18,      // local: the call may have arrived
   kHandshakeFailed = 19,     // local: the TLS handshake

@@ -10,7 +10,6 @@
 #include "swarm/files.h"
 #include "swarm/gateway.h"
 #include "swarm/guests.h"
-#include "swarm/leadership.h"
 #include "swarm/membership.h"
 #include "swarm/network.h"
 #include "swarm/placement.h"
@@ -34,7 +33,6 @@ Guests::~Guests() = default;
 WorkerDuty::~WorkerDuty() = default;
 EnginePool::~EnginePool() = default;
 Membership::~Membership() = default;
-LeadershipCheck::~LeadershipCheck() = default;
 Random::~Random() = default;
 Timer::~Timer() = default;
 Loop::~Loop() = default;
@@ -72,9 +70,6 @@ void Consensus::RemoveMember(RaftId, Function<void(Status)> done) noexcept {
         "raft: member cannot be removed, because removing it may result in loss of quorum"});
 }
 void Consensus::ConfirmLeadership(Function<void(Status)> done) noexcept {
-  if (auto* check = dynamic_cast<LeadershipCheck*>(this)) {
-    return check->ConfirmLeadership(std::move(done));
-  }
   if (!Leader().self) return done(store_errors::Make(store_errors::kLostLeader));
   // Nobody else can have taken over a group that has no other member.
   if (Members().size() <= 1) return done(Status::Ok());
@@ -83,7 +78,6 @@ void Consensus::ConfirmLeadership(Function<void(Status)> done) noexcept {
         "ConfirmLeadership"});
 }
 RouteFinder::~RouteFinder() = default;
-Proxy::~Proxy() = default;
 Admission::~Admission() = default;
 bool Admission::DecidesPrivileges() const noexcept { return false; }
 Dependencies::~Dependencies() = default;

@@ -12,18 +12,36 @@
 namespace swarm::config {
 namespace {
 
-// The built-in sections that differ if the node's YAML file has `version: 2` or `version: 3`. All
-// other sections come from BuiltInConfig.
-constexpr std::string_view kVersion2 = R"(plugins:
+constexpr std::string_view kBuiltIn = R"(plugins:
+  consensus: {use: raft}
+  store: {use: store}
+  proxy: {use: proxy-raft}
+  dispatcher: {use: dispatcher}
+  ca: {use: ca}
+  agent: {use: agent}
   executor: [{use: auto, default: true}, {use: process}]
   network: {use: overlay, optional: true}
-  control: [{use: defaults}, {use: webview}]
-  components: [{use: defaults}, {use: images}, {use: gateway}]
+  control: [{use: controlapi}, {use: dockerapi}, {use: webview}]
+  components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: keymanager},
+    {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}, {use: engine-pool},
+    {use: access}, {use: admission-http}, {use: audit}, {use: backup}, {use: task-streams},
+    {use: usage}, {use: local-volumes}, {use: notify}, {use: releases}, {use: schedules},
+    {use: autoscaler}, {use: image-updates}, {use: rebalancer, only_labelled: true},
+    {use: images}, {use: gateway}]
 )";
 
 bool EntryUses(const Node& item, std::string_view name) {
   const Node* use = item.Find("use");
   return use != nullptr && use->scalar == name;
+}
+
+bool UsesExecutor(const Node& item, const std::string& name) {
+  return EntryUses(item, name) || EntryUses(item, "executor-" + name);
+}
+
+bool HasExecutor(const Node& list, const std::string& name) {
+  return std::ranges::any_of(list.items,
+                             [&](const Node& item) { return UsesExecutor(item, name); });
 }
 
 // Returns the list `plugins.SECTION`, or null if it is missing or is not a list.
@@ -98,31 +116,16 @@ void MarkAsBuiltIn(Node& node) {
 
 }  // namespace
 
-int ReadVersion(const Node& root, Errors& errors) {
-  const Node* version = root.Find("version");
-  if (version == nullptr) return 1;
-  if (version->kind == Node::Kind::kScalar && version->scalar == "2") return 2;
-  if (version->kind == Node::Kind::kScalar && version->scalar == "3") return 3;
-  errors.Add(version->place, "version: this swarmd knows only versions 2 and 3, got " +
-                                 Describe(*version) +
-                                 "; omit the key to get the defaults of earlier releases");
-  return 1;
-}
-
-Node BuiltInPlugins(int version) {
-  Result<Node> root = version < 2
-                          ? ParseYaml(BuiltInConfig(), kBuiltInName)
-                          : ParseYaml(kVersion2, kBuiltInName + std::string(" of version 2"));
+Node BuiltInPlugins() {
+  Result<Node> root = ParseYaml(kBuiltIn, kBuiltInName);
   SWARM_CHECK(root.ok(), "the built-in configuration is valid YAML");
-  Errors none;
-  if (version >= 2) AddBuiltIn(*root, 1, none);
   return std::move(*root->Find("plugins"));
 }
 
-void AddBuiltIn(Node& root, int version, Errors& errors) {
+void AddBuiltIn(Node& root, Errors& errors) {
   if (root.kind == Node::Kind::kNull) root.kind = Node::Kind::kMap;
   if (root.kind != Node::Kind::kMap) return;
-  Node defaults = BuiltInPlugins(version);
+  Node defaults = BuiltInPlugins();
   MarkAsBuiltIn(defaults);
   Node* plugins = root.Find("plugins");
   if (plugins == nullptr) {
@@ -142,7 +145,7 @@ void AddBuiltIn(Node& root, int version, Errors& errors) {
 }
 
 std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
-                                  const ChooseExecutor& choose, Errors& errors) {
+                                  const ChooseExecutor& choose, bool unversioned, Errors& errors) {
   Node* list = PluginList(root, "executor");
   if (list == nullptr) return overrides;
   std::vector<Node>& items = list->items;
@@ -169,22 +172,32 @@ std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
     for (Node& item : items)
       std::erase_if(item.entries, [](const Entry& key) { return key.key == "default"; });
   }
+  bool keeps_processes = false;
   if (name.empty() || name == kAuto) {
-    const auto chosen = choose ? choose(StateDirOf(root, overrides)) : std::string("oci");
+    const auto chosen =
+        choose ? choose(StateDirOf(root, overrides), unversioned) : std::string("oci");
     if (!chosen.ok()) {
       errors.Add(entry.place, "plugins.executor.auto: " + chosen.status().message());
       return overrides;
     }
     name = *chosen;
+    keeps_processes = name == "process";
   }
-  const bool is_default = marked || std::none_of(items.begin(), items.end(), IsMarkedDefault);
+  // A node that keeps its processes also keeps its default executor: the first one of its list.
+  const bool is_default =
+      marked || (!keeps_processes && std::ranges::none_of(items, IsMarkedDefault));
   // The file may already list the chosen executor, to give it settings. Use that entry then.
   Node* named = FindPluginEntry(*list, name);
   if (named == nullptr) {
     SetEntryKey(entry, "use", name);
-    named = &*items.insert(items.begin() + position, std::move(entry));
+    named = &*items.insert(items.begin() + position, entry);
   }
   if (is_default) SetEntryKey(*named, "default", "true");
+  // So that such a node can run containers too, for services that ask for them.
+  if (keeps_processes && !HasExecutor(*list, "docker") && !HasExecutor(*list, "oci")) {
+    SetEntryKey(entry, "use", "oci");
+    items.push_back(std::move(entry));
+  }
   return overrides;
 }
 
@@ -192,7 +205,7 @@ void AddImagesForOci(Node& root) {
   const Node* executors = PluginList(root, "executor");
   if (executors == nullptr) return;
   for (const Node& executor : executors->items) {
-    if (!EntryUses(executor, "oci") && !EntryUses(executor, "executor-oci")) continue;
+    if (!UsesExecutor(executor, "oci")) continue;
     Node* components = root.Find("plugins")->Find("components");
     if (components->kind == Node::Kind::kNull) components->kind = Node::Kind::kList;
     if (FindPluginEntry(*components, "images") != nullptr) return;
@@ -212,32 +225,11 @@ void ShareEngineWithDockerApi(Node& root) {
   if (executors == nullptr || api == nullptr) return;
   if (const Node* own = api->Find("engine"); own != nullptr && own->scalar != kAuto) return;
   for (const Node& executor : executors->items) {
-    if (!EntryUses(executor, "docker") && !EntryUses(executor, "executor-docker")) continue;
+    if (!UsesExecutor(executor, "docker")) continue;
     const Node* named = executor.Find("engine");
     const std::string engine = named != nullptr ? named->scalar : "unix:///var/run/docker.sock";
     if (engine.starts_with("unix://")) return SetEntryKey(*api, "engine", engine);
   }
-}
-
-std::string_view BuiltInConfig() {
-  return R"(plugins:
-  consensus: {use: raft}
-  store: {use: store}
-  proxy: {use: proxy-raft}
-  dispatcher: {use: dispatcher}
-  ca: {use: ca}
-  agent: {use: agent}
-  executor: [{use: process, default: true}]
-  network: {use: none}
-  control: [{use: controlapi}, {use: dockerapi}]
-  components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: keymanager},
-    {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}, {use: engine-pool},
-    {use: access}, {use: admission-http},
-    {use: audit}, {use: backup}, {use: task-streams}, {use: usage},
-    {use: local-volumes}, {use: notify}, {use: releases}, {use: schedules, min_defaults: 3},
-    {use: autoscaler, min_defaults: 3}, {use: image-updates, min_defaults: 3},
-    {use: rebalancer, min_defaults: 3, only_labelled: true}]
-)";
 }
 
 }  // namespace swarm::config

@@ -20,29 +20,25 @@ inline constexpr std::string_view kNone = "none";
 // `use: auto` in the list of executors stands for the executor that suits the machine.
 inline constexpr std::string_view kAuto = "auto";
 
-// Returns the value of the key `version`, or 1 if it is absent.
-int ReadVersion(const Node& root, Errors& errors);
-
 // Returns the section `plugins` of the built-in configuration.
-Node BuiltInPlugins(int version);
+Node BuiltInPlugins();
 
 // Adds the sections of plugins that the file leaves out. Replaces `use: defaults` with the built-in
 // entries, except for plugins that the list already names. All added nodes have `if_known` set, so
 // a setting that the plugin does not know is no error.
-void AddBuiltIn(Node& root, int version, Errors& errors);
+void AddBuiltIn(Node& root, Errors& errors);
 
 // Replaces `use: auto` with the executor of the flag --executor, or else with the result of
 // `choose`. That executor becomes the default unless the list marks another. Returns the overrides
 // that remain to be applied.
 std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
-                                  const ChooseExecutor& choose, Errors& errors);
+                                  const ChooseExecutor& choose, bool unversioned, Errors& errors);
 
 // Adds the component `images` if the executor `oci`, which cannot work without it, is configured.
 void AddImagesForOci(Node& root);
 
 // If the setting `engine` of `dockerapi` is `auto` or missing, sets it to the engine of the
-// executor `docker`, provided that this engine has a unix socket. A file whose key `version` is
-// missing does not get this default.
+// executor `docker`, provided that this engine has a unix socket.
 void ShareEngineWithDockerApi(Node& root);
 
 }  // namespace swarm::config

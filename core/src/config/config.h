@@ -53,7 +53,9 @@ struct NodeConfig {
   } log;
   std::vector<std::string> plugin_path;
   std::vector<host::ConfiguredPlugin> plugins;
-  int version = 1;  // 2 if the file says so
+  // Whether a new node without a join address creates a cluster, as SwarmKit's swarmd does.
+  // Otherwise it waits for `swarmctl init` or `swarmctl join`. The file's key `version` decides.
+  bool creates_cluster_by_default = true;
 };
 
 // A value from the command line, in place of the file's. Applied in order; a list's first override
@@ -73,8 +75,10 @@ struct Override {
 using FindPlugin = std::function<Result<const PluginDescriptor*>(
     std::string_view name, const std::vector<std::string>& path)>;
 
-// Names the executor for which `use: auto` stands on a node with this state folder.
-using ChooseExecutor = std::function<Result<std::string>(const std::string& state_dir)>;
+// Names the executor for which `use: auto` stands on a node with this state folder. `unversioned`:
+// the file has no `version`, or version 1, so up to release 0.5.0 the node ran processes.
+using ChooseExecutor =
+    std::function<Result<std::string>(const std::string& state_dir, bool unversioned)>;
 
 // A file that adds one plugin to a configuration, in the section that fits its roles.
 struct AddedPlugin {
@@ -93,9 +97,6 @@ SWARM_EXPORT LoadResult Load(std::string_view text, std::string_view file,
                              const std::vector<Override>& overrides, const FindPlugin& find,
                              const ChooseExecutor& choose = nullptr,
                              const std::vector<AddedPlugin>& added = {});
-
-// What runs when no file is named: a single manager. A YAML text for Load.
-SWARM_EXPORT std::string_view BuiltInConfig();
 
 // A complete YAML file with every key commented: the core's, and those of the plugins in use, or
 // that could be (`available`, commented out). Loading it gives the same as "version: 3".

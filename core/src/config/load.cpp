@@ -32,6 +32,22 @@ std::string RolesOf(const PluginDescriptor& descriptor) {
   return out;
 }
 
+// Returns whether the key `version` is missing or 1.
+bool IsUnversioned(const Node& root, Errors& errors) {
+  const Node* version = root.Find("version");
+  if (version == nullptr || version->scalar == "1") return true;
+  if (version->scalar != "2" && version->scalar != "3")
+    errors.Add(version->place, "version: expected 1, 2 or 3, got " + Describe(*version));
+  return false;
+}
+
+// Release 0.5.0 wrote the setting `min_defaults` into the output of `swarmd config default`, and so
+// into users' files. It is ignored, unless the plugin has a setting of that name.
+Node IgnoringRemovedSettings(Node entry) {
+  if (Node* removed = entry.Find("min_defaults")) removed->if_known = true;
+  return entry;
+}
+
 class Loader {
  public:
   Loader(const FindPlugin& find, const std::vector<AddedPlugin>& added, NodeConfig& config,
@@ -184,7 +200,7 @@ class Loader {
       ReadExecutorKeys(node, path, plugin);
     }
     const Schema schema(descriptor.settings, descriptor.setting_count);
-    plugin.settings = CheckSection(node, schema, reserved, path, errors_);
+    plugin.settings = CheckSection(IgnoringRemovedSettings(node), schema, reserved, path, errors_);
     config_.plugins.push_back(std::move(plugin));
   }
 
@@ -237,11 +253,12 @@ LoadResult Load(std::string_view text, std::string_view file,
   }
   root->place.source = file;
   Errors errors;
-  result.config.version = ReadVersion(*root, errors);
-  AddBuiltIn(*root, result.config.version, errors);
-  ApplyOverrides(ResolveAuto(*root, overrides, choose, errors), *root, errors);
+  const bool unversioned = IsUnversioned(*root, errors);
+  result.config.creates_cluster_by_default = unversioned;
+  AddBuiltIn(*root, errors);
+  ApplyOverrides(ResolveAuto(*root, overrides, choose, unversioned, errors), *root, errors);
   AddImagesForOci(*root);
-  if (result.config.version >= 2) ShareEngineWithDockerApi(*root);
+  ShareEngineWithDockerApi(*root);
   Loader(find, added, result.config, errors).Load(*root);
   result.errors = errors.Lines();
   return result;

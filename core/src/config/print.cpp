@@ -98,10 +98,9 @@ class DefaultPrinter {
         "the key is left out. Check a changed file with: swarmd config check FILE");
     out_.Blank();
     out_.Comment(0,
-                 "Selects the defaults of this file. Without this key, a node has those of earlier "
-                 "releases: it creates a cluster at its first start, runs the commands of tasks as "
-                 "host processes, and has no overlay networks. In a cluster created with version "
-                 "3, unlike version 2, tasks wait for the node that has their volumes.");
+                 "With version 2 or 3, a new node waits for `swarmctl init` or `swarmctl join`. "
+                 "With version 1 or without this key, it creates a cluster at its first start, "
+                 "unless it has a join address.");
     out_.Line(0, "version: 3");
     for (const CoreSection& section : CoreSections()) PrintCore(section);
     out_.Blank();
@@ -112,7 +111,7 @@ class DefaultPrinter {
                  "plugins that your list does not name.");
     out_.Line(0, "plugins:");
     out_.Setting(1, PluginPathSetting());
-    const Node plugins = BuiltInPlugins(2);
+    const Node plugins = BuiltInPlugins();
     for (const PluginSection& section : PluginSections()) {
       const Node* node = plugins.Find(section.key);
       SWARM_RETURN_IF_ERROR(PrintPlugins(section, *node));
@@ -138,10 +137,6 @@ class DefaultPrinter {
     const std::vector<Node> one = {node};
     for (const Node& item : section.list ? node.items : one) {
       const Node* use = item.Find("use");
-      if (use->scalar == kNone) {
-        out_.Line(2, "use: " + use->scalar);
-        continue;
-      }
       if (use->scalar == kAuto) {
         out_.Comment(2,
                      "docker if a Docker Engine answers at the node's first start, else oci. The "

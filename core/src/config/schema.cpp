@@ -73,8 +73,7 @@ constexpr std::array<SettingDescriptor, 4> kControl = {{
     Text("mode", "\"0660\"", "Permission bits of the socket, in octal."),
     Text("group", "\"\"", "Group that owns the socket. Empty: the group swarmd runs as."),
     {"plaintext", SettingType::kBool, "true",
-     "Also accept HTTP/2 without TLS on the socket, which makes swarmctl faster. Before version 3, "
-     "the default is false."},
+     "Also accept HTTP/2 without TLS on the socket, which makes swarmctl faster."},
 }};
 
 constexpr std::array<SettingDescriptor, 3> kJoin = {{
@@ -303,9 +302,6 @@ void FillCore(const Node& root, NodeConfig& config, Errors& errors) {
   config.listen.control = {control.GetString("socket"),
                            CheckMode(root, control.GetString("mode"), errors),
                            control.GetString("group"), control.GetBool("plaintext")};
-  if (config.version < 3 && At(root, "listen.control.plaintext") == nullptr) {
-    config.listen.control.plaintext = false;
-  }
   const Settings& join = values.at("join");
   config.join = {join.GetString("address"), join.GetString("token"), join.GetString("token_file")};
   CheckAddress(root, "join.address", config.join.address, errors);

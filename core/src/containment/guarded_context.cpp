@@ -15,7 +15,6 @@ GuardedContext::GuardedContext(host::Context& host, std::shared_ptr<Lease> lease
       logger_(host.logger()),
       settings_(host.settings()),
       node_(host.node()),
-      config_version_(host.config_version()),
       metrics_(host.process_metrics()),
       router_(GuardRouter(host.router(), lease_, std::move(on_filter))) {}
 

@@ -21,7 +21,6 @@ class GuardedContext final : public InstanceContext,
                              public FatalSink,
                              public Gateway,
                              public Metrics,
-                             public ConfigVersion,
                              private Network {
  public:
   // The results of Find and FindAll for one role.
@@ -55,7 +54,6 @@ class GuardedContext final : public InstanceContext,
   Result<int> ListenBesideControl(std::string_view name) noexcept override;
   Membership* membership() noexcept override;
   Guests* guests() noexcept override;
-  int config_version() const noexcept override { return config_version_; }
   bool shown() const noexcept override { return metrics_.shown(); }
   std::shared_ptr<Counter> GetCounter(MetricName name) noexcept override {
     return metrics_.GetCounter(std::move(name));
@@ -78,7 +76,6 @@ class GuardedContext final : public InstanceContext,
   const Logger logger_;
   const Settings settings_;
   const NodeInfo node_;
-  const int config_version_;
   Metrics& metrics_;
   const std::unique_ptr<Router> router_;
 

@@ -1,7 +1,6 @@
 // What one plugin instance gets to see of the host.
 #pragma once
 
-#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -10,9 +9,7 @@
 
 #include "host/host.h"
 #include "host/plan.h"
-#include "swarm/config_version.h"
 #include "swarm/fatal.h"
-#include "swarm/proxy.h"
 
 namespace swarm::host {
 
@@ -23,11 +20,7 @@ struct RoleFinder {
   virtual std::vector<void*> FindAllRoles(std::string_view role) = 0;
 };
 
-class Context final : public InstanceContext,
-                      public FatalSink,
-                      public Gateway,
-                      public Metrics,
-                      public ConfigVersion {
+class Context final : public InstanceContext, public FatalSink, public Gateway, public Metrics {
  public:
   // Everything borrowed; outlives the context.
   Context(const Environment& environment, const ConfiguredPlugin& plugin, const NodeInfo& node,
@@ -37,14 +30,11 @@ class Context final : public InstanceContext,
         node_(node),
         roles_(roles),
         parameters_(parameters),
-        network_(ForwardsCalls(*plugin.descriptor) && environment.proxy_network != nullptr
-                     ? environment.proxy_network
-                     : environment.network),
         logger_(environment.logger.ForModule(plugin.descriptor->name)) {}
 
   const Logger& logger() const noexcept override { return logger_; }
   Runtime& runtime() noexcept override { return *environment_.runtime; }
-  Network& network() noexcept override { return *network_; }
+  Network& network() noexcept override { return *environment_.network; }
   Router& router() noexcept override { return *environment_.router; }
   const Settings& settings() const noexcept override { return plugin_.settings; }
   const NodeInfo& node() const noexcept override { return node_; }
@@ -69,7 +59,6 @@ class Context final : public InstanceContext,
   Guests* guests() noexcept override {
     return environment_.gateway != nullptr ? environment_.gateway->guests() : nullptr;
   }
-  int config_version() const noexcept override { return environment_.config_version; }
   // They outlive the node.
   Metrics& process_metrics() const { return *environment_.metrics; }
   bool shown() const noexcept override { return environment_.metrics->shown(); }
@@ -85,17 +74,11 @@ class Context final : public InstanceContext,
   }
 
  private:
-  static bool ForwardsCalls(const PluginDescriptor& plugin) {
-    return std::any_of(plugin.units, plugin.units + plugin.unit_count,
-                       [](const UnitDescriptor& unit) { return unit.role == kProxyRole; });
-  }
-
   const Environment& environment_;
   const ConfiguredPlugin& plugin_;
   const NodeInfo& node_;
   RoleFinder& roles_;
   const InstanceParameters* parameters_;
-  Network* const network_;
   Logger logger_;
 };
 

@@ -44,15 +44,10 @@ struct Environment {
   Router* router = nullptr;
   // An instance cannot go on; from any thread. Null: only its log says so.
   std::function<void(Status)> fatal = nullptr;
-  // What plugins of proxy/1 get in place of `network`, which has to name the callers of what they
-  // forward. Null: `network`.
-  Network* proxy_network = nullptr;
   // Null: plugins cannot serve clients of this node in other protocols.
   Gateway* gateway = nullptr;
   // What operators watch.
   Metrics* metrics = &NoMetrics();
-  // See swarm/config_version.h.
-  int config_version = 1;
   // For optional plugins: where their crashes are noted, and whether they are left out.
   std::string state_dir = {};
   bool safe_mode = false;

@@ -19,9 +19,7 @@ std::vector<std::vector<Edge>> EdgesOf(const std::vector<PlannedUnit>& units) {
     for (std::size_t j = 0; j < units.size(); ++j) {
       const std::string& other = units[j].configured->name;
       const auto& needs = units[i].requirements;
-      const auto need = std::find_if(needs.begin(), needs.end(), [&](const std::string& role) {
-        return Satisfies(units[j].unit->role, role);
-      });
+      const auto need = std::find(needs.begin(), needs.end(), units[j].unit->role);
       if (need != needs.end()) {
         edges[i].push_back({j, name + " requires " + *need + " of " + other});
       } else if (i != j && std::find(after.begin(), after.end(),

@@ -6,7 +6,6 @@
 
 #include "base/strings.h"
 #include "host/order.h"
-#include "swarm/proxy.h"
 
 namespace swarm::host {
 namespace {
@@ -87,7 +86,7 @@ class Planner {
     for (const PlannedUnit& unit : all_) {
       for (const std::string& role : unit.requirements) {
         const bool provided = std::any_of(all_.begin(), all_.end(), [&](const PlannedUnit& other) {
-          return Satisfies(other.unit->role, role) && Sees(unit.unit->scope, other.unit->scope);
+          return other.unit->role == role && Sees(unit.unit->scope, other.unit->scope);
         });
         if (!provided) plan_.errors.push_back(DescribeGap(unit, role));
       }
@@ -98,7 +97,7 @@ class Planner {
     std::string text = PluginLabel(*unit.configured) + " (scope " +
                        std::string(ScopeName(unit.unit->scope)) + ") requires " + role;
     for (const PlannedUnit& other : all_) {
-      if (Satisfies(other.unit->role, role)) {
+      if (other.unit->role == role) {
         return text + ", which plugin " + other.configured->name + " provides only in scope " +
                std::string(ScopeName(other.unit->scope));
       }
@@ -114,7 +113,7 @@ class Planner {
     for (const PluginDescriptor* descriptor : available_) {
       for (std::size_t u = 0; u < descriptor->unit_count; ++u) {
         const UnitDescriptor& other = descriptor->units[u];
-        if (Satisfies(other.role, role) && Sees(unit.unit->scope, other.scope))
+        if (other.role == role && Sees(unit.unit->scope, other.scope))
           names.push_back(descriptor->name);
       }
     }
@@ -162,10 +161,6 @@ bool Sees(Scope user, Scope provider) {
   if (provider == Scope::kInstance) return false;  // instances are handed over, not looked up
   if (user == Scope::kInstance) return provider == Scope::kNode;
   return provider <= user;
-}
-
-bool Satisfies(std::string_view provided, std::string_view required) {
-  return provided == required || (required == Proxy::kRole && provided == RouteFinder::kRole);
 }
 
 std::vector<std::string> SplitList(const char* list) {

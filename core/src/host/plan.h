@@ -20,10 +20,6 @@ inline constexpr std::size_t kScopeCount = 4;
 std::string_view ScopeName(Scope scope);
 // Whether units of scope `user` may use roles provided in scope `provider`.
 bool Sees(Scope user, Scope provider);
-// Whether a provider of `provided` lets a unit start that requires `required`. That is so for equal
-// roles, and for proxy/1 and a provider of proxy/2: the proxy then starts first, but is not found
-// by the name proxy/1, because its interface is another.
-bool Satisfies(std::string_view provided, std::string_view required);
 // The parts of a comma separated list, without blanks and empty parts.
 std::vector<std::string> SplitList(const char* list);
 // "plugin store" with its place in front, where it has one: "swarmd.yaml:12:5: plugin store".

@@ -100,8 +100,7 @@ Status Runner::CreateAll() {
 
 bool Runner::WaitsForFailed(const PlannedUnit& unit, const std::vector<std::string>& failed) const {
   return std::any_of(failed.begin(), failed.end(), [&](const std::string& role) {
-    return std::any_of(unit.requirements.begin(), unit.requirements.end(),
-                       [&](const std::string& required) { return Satisfies(role, required); });
+    return std::ranges::contains(unit.requirements, role);
   });
 }
 

@@ -5,7 +5,4 @@ target_sources(swarm_core PRIVATE
 
 swarm_add_test(grpc_wire_test LABEL unit SOURCES tests/grpc_wire_test.cpp LINK swarm_core_internal)
 swarm_add_test(http2_peers_test LABEL integration TSAN SOURCES tests/peers_test.cpp
-  LINK swarm_core_internal swarm_test_pki spdlog::spdlog PkgConfig::nghttp2)
-if(SWARM_TESTS)
-  target_include_directories(http2_peers_test PRIVATE ../rpc/tests)
-endif()
+  LINK swarm_core_internal swarm_test_pki spdlog::spdlog PkgConfig::nghttp2 INCLUDE ../rpc/tests)

@@ -39,7 +39,7 @@ Node::Life::Life(NodeSetup setup)
                         setup_.logger, setup_.guest_plugins, *setup_.network, *loopback_, info_)
                   : nullptr),
       gateway_(*loopback_, config_.listen.control, membership_, setup_.kept_sockets, guests_.get()),
-      state_{.creates_cluster_by_default = config_.version < 2} {
+      state_{.creates_cluster_by_default = config_.creates_cluster_by_default} {
   // Declared at once, because callers take "not implemented" for a Docker Engine.
   router_.Declare("swarmd.v1.Managers");
   router_.Measure(*setup_.metrics, runtime_.clock());
@@ -52,10 +52,8 @@ Node::Life::~Life() { loop_->Stop(); }
 
 Status Node::Life::Prepare() {
   host::Environment environment{setup_.logger, &runtime_, setup_.network, &router_};
-  environment.proxy_network = &leader_calls_.guarded_network();
   environment.gateway = &gateway_;
   environment.metrics = setup_.metrics;
-  environment.config_version = config_.version;
   environment.state_dir = config_.node.state_dir;
   environment.safe_mode = config_.node.safe_mode;
   environment.fatal = Then([this](Status why) {

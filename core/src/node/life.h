@@ -163,7 +163,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   FileSystem& files_ = runtime_.files();
   const std::string configured_address_ = config_.join.address;
   // Whether the node waits for a request if its state folder has no cluster.
-  const bool starts_outside_ = config_.version >= 2 && configured_address_.empty() &&
+  const bool starts_outside_ = !config_.creates_cluster_by_default && configured_address_.empty() &&
                                config_.join.token.empty() && config_.join.token_file.empty();
   Logger logger_ = setup_.logger.ForModule("node");
   std::atomic<bool> started_ = false;

@@ -224,8 +224,7 @@ Status Node::Life::ListenAndAdvertise() {
 
 void Node::Life::Manage() {
   if (config_.node.safe_mode) RefuseLeaderCalls();
-  leader_calls_.Begin(host_->manager().FindAs<RouteFinder>(RouteFinder::kRole),
-                      host_->manager().FindAs<Proxy>(Proxy::kRole));
+  leader_calls_.Begin(host_->manager().FindAs<RouteFinder>(RouteFinder::kRole));
   leader_ = std::make_unique<LeaderScope>(
       host_->leader(), logger_, info_,
       Then([this](const Status& status) { Fail(status.WithContext("manager stopped")); }), [this] {

@@ -194,11 +194,7 @@ Status Node::Life::ListenWithoutCertificate() {
 
 void Node::Life::WaitForRequest(const Status& why) {
   const bool locked = state_.standing == Standing::kLocked;
-  // A locked node waits for the unlock key only if a plugin uses Membership, or if its YAML file
-  // has `version` 2 or higher or an unlock key file. Otherwise it exits, because existing scripts
-  // rely on that.
-  if (locked &&
-      (membership_.used() || config_.version >= 2 || !config_.node.unlock_key_file.empty())) {
+  if (locked) {
     if (const Status listening = ListenWithoutCertificate(); !listening.ok())
       logger_.Warn("swarmctl cannot reach this node", {{"error", listening.message()}});
   }

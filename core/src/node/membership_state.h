@@ -35,8 +35,7 @@ struct MembershipState {
   Stage stage = kStarting;
   Standing standing = Standing::kEntering;
   std::string why = {};  // the reason why the node is outside or locked
-  // True if a new node creates a cluster without a request, as it does if its YAML file has no key
-  // `version`.
+  // See config::NodeConfig.
   bool creates_cluster_by_default = false;
   std::vector<RequestPtr> deferred = {};  // requests that came while the plugins started
   RequestPtr entering = nullptr;          // a pending kInit, kJoin, kForceNewCluster or kUnlock

@@ -43,12 +43,11 @@ void NodeAddresses::Use(const swarmd::v1::InitClusterRequest& request) {
   if (!request.advertise_address().empty()) texts_[kAdvertise] = request.advertise_address();
   if (!options.data_path_address().empty()) texts_[kDataPath] = options.data_path_address();
   // Remember that the data path address belongs to this machine, so that later starts wait until it
-  // is up. A node without `version: 3` in its YAML file does not wait, and uses its current
-  // address.
+  // is up.
   const std::string data_path_host = base::HostOf(texts_[DataPathSlot()]);
   if (data_path_host != texts_[kLocal])
-    texts_[kLocal] = config_.version >= 3 && !IsAbsent(data_path_host) ? data_path_host : "";
-  const bool uses_default_port = options.default_port() != 0 && config_.version >= 2 &&
+    texts_[kLocal] = IsAbsent(data_path_host) ? "" : data_path_host;
+  const bool uses_default_port = options.default_port() != 0 &&
                                  config_.listen.remote == "0.0.0.0:4242" &&
                                  config_.listen.advertise.empty();
   base::HostPort wanted = base::HostPort::Split(options.listen_address());
@@ -87,7 +86,7 @@ void NodeAddresses::Load() {
   if (!texts_[kLocal].empty()) texts_[kLocal] = base::HostOf(texts_[DataPathSlot()]);
   if (texts_[kListen].empty() || texts_[kConfigured] == config_.listen.remote) return;
   const auto configured = base::HostPort::Split(config_.listen.remote);
-  if (config_.version >= 3 && configured.wildcard() && !configured.port.empty()) {
+  if (configured.wildcard() && !configured.port.empty()) {
     texts_[kListen] = base::HostPort{base::HostOf(texts_[kListen]), configured.port}.ToString();
     return logger_.Warn(
         "listen.remote has changed, and replaces only the port from --listen-addr",

@@ -4,12 +4,12 @@
 #include <mutex>
 #include <utility>
 
-#include "swarm/proxy.h"
+#include "rpc/proxy.h"
 
 namespace swarm::node {
 
 // Threading: [any].
-class NotManagerProxy final : public Proxy {
+class NotManagerProxy final : public rpc::Proxy {
  public:
   // Sets the error for refused calls. OK restores the default error.
   void SetReason(Status why) {

@@ -42,7 +42,7 @@ void Node::Life::BeginSafeMode() {
 }
 
 // Registers a refusal for each method of the leader scope. Without a handler, callers would be told
-// that this version does not have the method.
+// that this manager does not have the method.
 void Node::Life::RefuseLeaderCalls() {
   const auto refusal = std::make_shared<SafeModeRefusal>(info_.hostname);
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {

@@ -1,7 +1,7 @@
 # Sources of this folder: target_sources(swarm_core PRIVATE ...)
 target_sources(swarm_core PRIVATE
   authorize.cpp call_meter.cpp call_state.cpp call_target.cpp filter_chain.cpp
-  forwarding/caller_guard.cpp forwarding/forwarder.cpp forwarding/leader_calls.cpp
+  forwarding/forwarder.cpp forwarding/leader_calls.cpp
   forwarding/rules.cpp forwarding/stream_bridge.cpp
   grpc_channel.cpp grpc_client.cpp grpc_threads.cpp
   loopback.cpp loopback_stream.cpp method_table.cpp

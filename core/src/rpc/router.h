@@ -14,11 +14,11 @@
 #include "rpc/authorize.h"
 #include "rpc/call_target.h"
 #include "rpc/method_table.h"
+#include "rpc/proxy.h"
 #include "rpc/read_barrier.h"
 #include "swarm/call_filter.h"
 #include "swarm/export.h"
 #include "swarm/metrics.h"
-#include "swarm/proxy.h"
 #include "swarm/rpc.h"
 
 namespace swarm::rpc {

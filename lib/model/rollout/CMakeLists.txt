@@ -6,4 +6,4 @@ swarm_add_library(swarm_rollout
           src/tags.cpp src/tracker.cpp
   LINK swarm_changes swarm_task_counts)
 target_link_libraries(swarm_rollout PRIVATE swarm_admission_servers swarm_domains swarm_privileges
-  swarm_registry swarm_project_labels PkgConfig::absl_strings)
+  swarm_peers swarm_registry swarm_project_labels PkgConfig::absl_strings)

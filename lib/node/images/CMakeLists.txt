@@ -32,8 +32,8 @@ if(SWARM_TESTS)
     SOURCES tests/archives_test.cpp tests/collection_test.cpp tests/formats_test.cpp
             tests/pull_test.cpp tests/unpack_test.cpp tests/workers_test.cpp
     LINK swarm_image_store swarm_test_images swarm_test_registry swarm_test_support
-         swarm_core_internal)
-  target_include_directories(image_store_test PRIVATE src)
+         swarm_core_internal
+    INCLUDE src)
   # The short run installs no registry.
   swarm_long_cases(image_store_test WHOLE PullTest.PullsFromDebiansRegistry*)
 endif()

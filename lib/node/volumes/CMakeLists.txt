@@ -15,6 +15,9 @@ target_include_directories(swarm_pause_record INTERFACE include)
 swarm_add_library(swarm_volume_mounts SOURCES src/task_mounts.cpp src/writers.cpp
   LINK swarm_volume_roles swarm_basics)
 
+# lenient_writers.h: for local-volumes and the migration of the store.
+swarm_add_library(swarm_lenient_writers SOURCES src/lenient_writers.cpp LINK swarm_volume_mounts swarm::kit)
+
 # The files of volumes: for executors.
 swarm_add_library(swarm_disk_volumes SOURCES src/disk_volumes.cpp src/helper.cpp src/prober.cpp src/size_cache.cpp
   LINK swarm_volume_mounts swarm_base swarm_task_io)

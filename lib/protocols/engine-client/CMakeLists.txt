@@ -10,6 +10,5 @@ if(SWARM_TESTS)
   target_link_libraries(swarm_fake_engine PUBLIC GTest::gtest PRIVATE swarm_warnings)
   swarm_add_test(engine_client_test LABEL unit TSAN
     SOURCES tests/parts_test.cpp tests/stream_test.cpp tests/unary_test.cpp
-    LINK swarm_engine_client swarm_fake_engine swarm_core_internal)
-  target_include_directories(engine_client_test PRIVATE src)
+    LINK swarm_engine_client swarm_fake_engine swarm_core_internal INCLUDE src)
 endif()

@@ -19,12 +19,10 @@ target_include_directories(swarm_gossip_fakes PUBLIC tests)
 target_link_libraries(swarm_gossip_fakes PUBLIC swarm_gossip_cluster PRIVATE swarm_warnings)
 
 if(SWARM_TESTS)
-  swarm_add_test(gossip_codec_test LABEL unit SOURCES tests/codec_test.cpp LINK swarm_gossip_cluster)
-  target_include_directories(gossip_codec_test PRIVATE src)
+  swarm_add_test(gossip_codec_test LABEL unit SOURCES tests/codec_test.cpp LINK swarm_gossip_cluster INCLUDE src)
   swarm_add_test(gossip_participant_test LABEL simulation SOURCES tests/participant_test.cpp tests/machine_prober_test.cpp
     LINK swarm_gossip_fakes)
-  swarm_add_test(gossip_fuzz_test LABEL fuzz SOURCES tests/fuzz_test.cpp LINK swarm_gossip_fakes)
-  target_include_directories(gossip_fuzz_test PRIVATE src)
+  swarm_add_test(gossip_fuzz_test LABEL fuzz SOURCES tests/fuzz_test.cpp LINK swarm_gossip_fakes INCLUDE src)
   swarm_add_test(gossip_socket_test LABEL unit TSAN SOURCES tests/socket_test.cpp
     LINK swarm_gossip_cluster swarm_core_internal)
 endif()

@@ -50,7 +50,7 @@ constexpr std::string_view kServiceLabels =
     "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
     "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of swarm.pre-start "
     "swarm.backup.schedule swarm.backup.keep swarm.backup.max-pause swarm.backup.check-timeout "
-    "swarm.backup.dump-path "
+    "swarm.backup.dump-path swarm.executor.migrated "
     "swarm.project-node swarm.domain. swarm.backup com.docker.swarm.constraints "
     "com.docker.swarm.affinities com.docker.swarm.whitelists "
     // CheckReach, CheckNearLabel and CheckDomains check the labels below.

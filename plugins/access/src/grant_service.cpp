@@ -167,7 +167,7 @@ Status GrantService::Create(const CallPtr& call, const api::CreateGrantRequest& 
   grant.set_name(request.name());
   grant.set_role(request.role());
   *grant.mutable_stacks() = request.stacks();
-  if (grant.role() == api::Grant::DEPLOYER) *grant.mutable_limits() = DefaultLimits(*view);
+  if (grant.role() == api::Grant::DEPLOYER) *grant.mutable_limits() = DefaultLimits();
   api::UpdateGrantRequest rights;
   *rights.mutable_allow() = request.allow();
   *rights.mutable_disallow() = request.disallow();

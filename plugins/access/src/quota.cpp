@@ -15,7 +15,6 @@
 #include "base/units.h"
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
-#include "defaults/defaults.h"
 #include "domains/label.h"
 #include "grant_table.h"
 #include "ownership.h"
@@ -245,9 +244,8 @@ Status CheckQuota(const Caller& caller, const Reader& objects, const pb::Service
   return Status::Ok();
 }
 
-Limits DefaultLimits(const Reader& objects) {
+Limits DefaultLimits() {
   Limits limits;
-  if (!defaults::LimitsDeployers(defaults::DefaultsOf(objects))) return limits;
   for (const quota::Resource& resource : quota::kResources) {
     limits[resource.name] = resource.default_limit;
   }

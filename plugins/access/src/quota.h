@@ -21,7 +21,7 @@ using Limits = google::protobuf::Map<std::string, std::string>;
 Status CheckQuota(const Caller& caller, const Reader& objects, const pb::ServiceSpec& spec);
 
 // Returns the limits of a new deployer.
-Limits DefaultLimits(const Reader& objects);
+Limits DefaultLimits();
 // Applies `changes` to `limits`. The value "none" removes a limit. An InvalidArgument error
 // explains the syntax.
 Status ChangeLimits(const Limits& changes, Limits* limits);

@@ -93,7 +93,7 @@ std::string LabelOf(const pb::Annotations& object, const char* key) {
 
 // Refuses version labels that do not fit the object's name, or that make it a version of another
 // stack's object. These labels decide which object a stack gets when it asks for a secret or config
-// by name, and older clients trust them blindly. `stored` is empty for a new object.
+// by name. `stored` is empty for a new object.
 template <class Object>
 Status CheckVersionLabels(const Lookups& lookups, const std::string& kind,
                           const pb::Annotations& object, const pb::Annotations& stored) {

@@ -65,7 +65,7 @@ class GuardTest : public testing::Test {
     router_.SetSelf({"self", "cluster", {"swarm-manager"}});
     for (const rpc::Method& method : rpc::MethodTable::Get().methods()) Serve(method);
     Put(Parsed<pb::Cluster>(R"(id: 'cluster'
-      spec { annotations { name: 'default' labels {key: 'swarm.version' value: '2'} }
+      spec { annotations { name: 'default' }
              ca_config { signing_ca_key: 'VALUE' external_cas { url: 'https://u:VALUE@ca' } }
              task_defaults { log_driver { options {key: 'token' value: 'VALUE'} } } }
       root_ca { ca_cert: 'root' ca_key: 'VALUE' join_tokens { worker: 'VALUE' manager: 'VALUE' }

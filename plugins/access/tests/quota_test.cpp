@@ -76,10 +76,6 @@ class QuotaTest : public GuardTest {
   std::vector<std::shared_ptr<Channel>> channels_;
 };
 
-TEST_F(QuotaTest, ANewGrantHasNoLimitsBeforeDefaults3) {
-  EXPECT_TRUE(DefaultLimits(*store_.Read()).empty());
-}
-
 TEST_F(QuotaTest, CountsEveryKindOfService) {
   EXPECT_EQ(Create("replicated { replicas: 5000 }"), "allowed") << "the grant has no limits yet";
   ASSERT_EQ(Limit("tasks", "10"), "");

@@ -36,12 +36,6 @@ Status AddAdmissionServer(Invocation& run) {
   }
   const auto added = run.client.CallService<AdmissionServer>(
       "/swarmd.v1.AdmissionServers/AddAdmissionServer", request);
-  if (added.status().code() == Code::kUnimplemented) {
-    return {Code::kFailedPrecondition,
-            "this manager or the leader cannot ask admission servers\n"
-            "hint: both must be swarmd 0.3 or later, with {use: admission-http} or {use: defaults} "
-            "in plugins.components"};
-  }
   SWARM_RETURN_IF_ERROR(added.status());
   run.out += request.name() + "\n";
   return Status::Ok();

@@ -1,6 +1,6 @@
-// Keeps the admission servers from being bypassed unnoticed while a Docker Engine or an earlier
-// release leads. Such a leader consults no server, so this manager treats every server as failing
-// for the writes that it receives.
+// Keeps the admission servers from being bypassed unnoticed while a Docker Engine or a manager
+// without this plugin leads. Such a leader consults no server, so this manager treats every server
+// as failing for the writes that it receives.
 #pragma once
 
 #include <memory>

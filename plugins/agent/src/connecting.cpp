@@ -6,7 +6,6 @@
 #include "base/foreign_texts.h"
 #include "base/host_port.h"
 #include "core.h"
-#include "defaults/defaults.h"
 #include "reasons/clones.h"
 #include "swarm/task_networks.h"
 
@@ -75,8 +74,7 @@ void Core::OnSilentMachine(const attachment::SilentMachine& machine) {
   for (const Peer& manager : managers_) {
     if (base::HostOf(manager.address) != machine.address) continue;
     parts_.parameters.managers->ReportRemote(manager, false);
-    if (session_ && defaults::ReplacesDeadMachinesEarly(defaults::DefaultsOf(node_)))
-      session_->Verify();
+    if (session_) session_->Verify();
   }
 }
 
@@ -181,7 +179,6 @@ void Core::OnNode(const pb::SessionMessage& message) {
     plain.clear_meta();
     if (!MessageDifferencer::Equals(plain, node_)) {
       node_ = std::move(plain);
-      if (defaults::KeepsData(defaults::DefaultsOf(node_))) worker_->KeepData();
       ConfigureAll(message.node());
       if (events) events->OnNode(message.node());
     }

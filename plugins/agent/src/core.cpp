@@ -4,8 +4,8 @@
 #include <functional>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "jobs/one_off.h"
+#include "peers/peers.h"
 #include "plugin_list/plugin_list.h"
 #include "proc_files.h"
 #include "reasons/clones.h"
@@ -228,7 +228,7 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
   if (description->has_engine()) {
     auto& labels = *description->mutable_engine()->mutable_labels();
     labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
-    labels[std::string(defaults::kAgentVersionLabel)] = kSdkVersion;
+    labels[std::string(peers::kAgentVersionLabel)] = kSdkVersion;
     if (parts_.plugins != nullptr) {
       labels[plugin_list::kLabel] = plugin_list::LabelOf(*parts_.plugins, kSdkVersion);
     }

@@ -63,11 +63,8 @@ void DataGuard::Add(const pb::Task& task, const Circumstances& circumstances) {
   user.service_id = task.service_id();
   user.writer = {service, container,
                  task.annotations().labels().contains(std::string(volumes::kStrictWriterLabel))};
-  user.writes_folder =
-      circumstances.keeps_data && std::ranges::any_of(user.written, [](const auto& data) {
-        return data.first.starts_with('/');
-      });
-  user.keeps_data = circumstances.keeps_data;
+  user.writes_folder = std::ranges::any_of(
+      user.written, [](const auto& data) { return data.first.starts_with('/'); });
   user.desired = task.desired_state();
   tasks_[task.id()] = std::move(user);
   // A task that was waiting for data when swarmd stopped is also in the state STARTING, but does
@@ -84,10 +81,8 @@ Status DataGuard::Check(const std::string& task_id, bool starts) {
   // Data is exposed if a foreign writer may use it: a process or container that is not a task. A
   // slot's anonymous volumes, whose entry has no target, are not exposed: only the node mounts
   // them.
-  const bool is_exposed =
-      user.keeps_data && std::ranges::any_of(user.written, [](const auto& data) {
-        return !data.second.target.empty();
-      });
+  const bool is_exposed = std::ranges::any_of(
+      user.written, [](const auto& data) { return !data.second.target.empty(); });
   const bool may_join_writers = starts && (is_exposed || HasOtherWriters(task_id));
   if (may_join_writers || !user.expected.empty()) {
     if (resumed_.first != task_id) {
@@ -165,7 +160,7 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
                 ": the label swarm.volumes=exclusive allows one writer; run one replica, remove "
                 "the other service, or mount it read-only");
   }
-  if (!user.keeps_data || user.writer.shares || other.writer.shares) return Status::Ok();
+  if (user.writer.shares || other.writer.shares) return Status::Ok();
   const bool same_service = user.service_id == other.service_id;
   const bool same_program = same_service || user.writer.program == other.writer.program;
   const bool replaces_other =
@@ -209,7 +204,6 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
 
 Status DataGuard::CheckForeignWriters(const std::string& task_id, const Findings& findings) const {
   const User& user = tasks_.at(task_id);
-  if (!user.keeps_data) return Status::Ok();
   const bool needs_answers = user.writer.strict && !user.writer.shares;
   for (const auto& [key, data] : user.written) {
     if (needs_answers && !data.target.empty() && !findings.lists.ok() &&

@@ -42,8 +42,6 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
     std::string name;  // "shop_db.1"
     std::string service_id;
     volumes::Writer writer;
-    // Whether the cluster has defaults 3. If not, only swarm.volumes=exclusive makes a writer wait.
-    bool keeps_data = false;
     bool writes_folder = false;
     bool writes = false;  // the task may be running
     // The identity that a probe must find, by the name of the volume or folder.

@@ -10,7 +10,7 @@ namespace swarm::agent {
 namespace {
 
 std::string NamedExecutor(const pb::Task& task) {
-  return constraint::ExecutorNeed(task.spec(), &task.service_annotations(), false).name();
+  return constraint::ExecutorNeed(task.spec(), &task.service_annotations()).name();
 }
 
 // Returns the executor of older releases that reports container IDs of this form, or "".

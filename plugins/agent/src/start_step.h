@@ -15,8 +15,7 @@ class StartStep {
  public:
   struct Circumstances {
     std::string executor;
-    bool stray = false;       // the node no longer has the executor, so the task is due to stop
-    bool keeps_data = false;  // the cluster has defaults 3, so tasks wait for their data
+    bool stray = false;  // the node no longer has the executor, so the task is due to stop
     bool prepared = false;
     bool may_run = false;    // the task may already be running, as after a restart of swarmd
     bool restarted = false;  // the task has run here before, so its volumes have existed

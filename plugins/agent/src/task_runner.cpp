@@ -281,7 +281,8 @@ void TaskRunner::RemoveTraces(int attempts_left) {
 void TaskRunner::OnRemoved(int attempts_left, const Status& status) {
   if (status.ok()) return Disconnect();
   parts_.log.Warn("Removing a task failed", {{"error", status.ToString()}});
-  if (attempts_left <= 1) return Disconnect();
+  removal_failed_ = attempts_left <= 1;
+  if (removal_failed_) return Disconnect();
   retry_ = parts_.loop.After(parts_.retry_initial, [this, attempts_left] {
     auto fired = std::move(retry_);
     RemoveTraces(attempts_left - 1);

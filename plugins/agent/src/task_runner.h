@@ -67,6 +67,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   pb::TaskState desired() const { return desired_; }
   // Its executor has failed to stop it, and is asked again.
   bool cannot_stop() const { return cannot_stop_; }
+  // Close has given up removing its traces.
+  bool removal_failed() const { return removal_failed_; }
 
  private:
   void Run();
@@ -110,6 +112,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   bool with_node_ = false;
   bool may_complete_ = false;
   bool cannot_stop_ = false;
+  bool removal_failed_ = false;
   bool closing_ = false;
   bool remove_ = false;
   Function<void()> closed_;

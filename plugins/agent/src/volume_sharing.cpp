@@ -23,7 +23,6 @@ void VolumeSharing::Add(const pb::Task& task, const Circumstances& circumstances
   if (own == stores_.end()) return;
   TaskVolumes task_volumes;
   task_volumes.store = static_cast<std::size_t>(own - stores_.begin());
-  task_volumes.strict = circumstances.keeps_data;
   if (volumes::HasSlotVolumes(task))
     task_volumes.slot = SlotVolumesKey(task.service_id(), task.slot());
   for (const pb::Mount& written : task.spec().container().mounts()) {
@@ -158,17 +157,16 @@ Status VolumeSharing::FindOrBorrow(const Wanted& wanted, const std::string& task
     if (!lists[task_volumes.store].ok()) return wait(lists[task_volumes.store].status().message());
     const NodeVolume& other = *first->second;
     // A symbolic link in a subpath could lead a bind mount out of the volume.
-    if (!other.path().empty() && !wanted.subpath) {
-      task_volumes.borrowed[wanted.target] = other;
-    } else if (task_volumes.strict) {
+    if (other.path().empty() || wanted.subpath) {
       return wait(
           "only the executor that has it can mount it in this way; give the service the "
           "label swarm.executor=" +
           other.executor());
     }
+    task_volumes.borrowed[wanted.target] = other;
     return Status::Ok();
   }
-  for (std::size_t i = 0; task_volumes.strict && i < lists.size(); ++i) {
+  for (std::size_t i = 0; i < lists.size(); ++i) {
     if (i != task_volumes.store && !lists[i].ok()) return wait(lists[i].status().message());
   }
   const auto creator = creators_.find(wanted.name);

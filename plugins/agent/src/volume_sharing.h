@@ -38,9 +38,6 @@ class VolumeSharing final : public StartStep, public std::enable_shared_from_thi
   };
   struct TaskVolumes {
     std::size_t store = 0;
-    // If another executor may have the task's data but cannot share it, a strict task waits, and
-    // any other task gets a new volume.
-    bool strict = false;
     std::string slot;  // a SlotVolumesKey, or ""
     std::vector<Wanted> volumes;
     std::vector<std::string> possible_slot_names;  // sources that may name a slot's volume

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <functional>
 #include <iterator>
+#include <tuple>
 #include <unordered_set>
 #include <utility>
 
@@ -83,55 +85,90 @@ pb::Task Worker::Entry::Parse() const {
 }
 
 void Worker::Restore(StoredTasks tasks) {
-  for (auto& [id, stored] : tasks) {
-    pb::Task task;
-    pb::TaskStatus status;
-    if (!task.ParseFromString(stored.task) || !status.ParseFromString(stored.status)) {
-      parts_.log.Error("A stored task cannot be read", {{"task.id", id}});
-      parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
-      continue;
-    }
-    Entry& entry = tasks_[id];
-    CountTasks();
-    entry.executor = TakeTaskLabel(kExecutorLabel, &task, &stored.task);
-    entry.slot_volumes = !TakeTaskLabel(volumes::kSlotVolumesLabel, &task, &stored.task).empty();
-    entry.external = !TakeTaskLabel(kExternalTaskLabel, &task, &stored.task).empty();
-    entry.boot_id = TakeTaskLabel(kBootLabel, &task, &stored.task);
-    if (const auto count = TakeTaskLabel(kRestartsLabel, &task, &stored.task); !count.empty()) {
-      entry.restarts = std::make_unique<Restarts>();
-      entry.restarts->history.count = std::strtoull(count.c_str(), nullptr, 10);
-    }
-    if (entry.slot_volumes) KeepData();
-    entry.data = std::make_shared<const std::string>(std::move(stored.task));
-    entry.status = std::move(status);
-    const pb::ContainerSpec& container = task.spec().container();
-    entry.lacks_login =
-        container.has_pull_options() && container.pull_options().registry_auth().empty();
-    if (entry.executor.empty()) {
-      entry.executor = InferExecutor(parts_.executors, task, entry.status);
-      Store(id, entry);
-    }
-    if (!entry.external && stored.assigned && IsExternal(entry.executor)) {
-      entry.external = true;
-      Store(id, entry);
-    }
-    // An earlier release has stored it.
-    if (entry.boot_id.empty() && !parts_.boot_id.empty() && stored.assigned) {
-      entry.boot_id = parts_.boot_id;
-      Store(id, entry);
-    }
+  for (auto& [id, stored] : tasks) RestoreEntry(id, &stored);
+  AdoptSlotVolumes();
+  for (const auto& [id, stored] : tasks) {
+    const auto found = tasks_.find(id);
+    if (found == tasks_.end()) continue;
+    Entry& entry = found->second;
     // The stored state may be older than the task's start.
     if (!strays_ && !IsTerminal(entry.status.state()) &&
         !HasExecutor(parts_.executors, entry.executor)) {
       strays_ = std::make_unique<StrayTasks>(parts_.files);
     }
-    Resolve(id, &entry, std::move(task));
+    Resolve(id, &entry, entry.Parse());
     // Its removal was under way when the node stopped.
     if (!stored.assigned) Remove(id);
   }
   strays_.reset();
   // Only now is it known which tasks hold their slots.
   for (const auto& [id, stored] : tasks) Begin(id);
+}
+
+void Worker::RestoreEntry(const std::string& id, StoredTask* stored) {
+  pb::Task task;
+  pb::TaskStatus status;
+  if (!task.ParseFromString(stored->task) || !status.ParseFromString(stored->status)) {
+    parts_.log.Error("A stored task cannot be read", {{"task.id", id}});
+    parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
+    return;
+  }
+  Entry& entry = tasks_[id];
+  CountTasks();
+  entry.executor = TakeTaskLabel(kExecutorLabel, &task, &stored->task);
+  entry.slot_volumes = TakeTaskLabel(volumes::kSlotVolumesLabel, &task, &stored->task);
+  entry.external = !TakeTaskLabel(kExternalTaskLabel, &task, &stored->task).empty();
+  entry.boot_id = TakeTaskLabel(kBootLabel, &task, &stored->task);
+  if (const auto count = TakeTaskLabel(kRestartsLabel, &task, &stored->task); !count.empty()) {
+    entry.restarts = std::make_unique<Restarts>();
+    entry.restarts->history.count = std::strtoull(count.c_str(), nullptr, 10);
+  }
+  entry.data = std::make_shared<const std::string>(std::move(stored->task));
+  entry.status = std::move(status);
+  const pb::ContainerSpec& container = task.spec().container();
+  entry.lacks_login =
+      container.has_pull_options() && container.pull_options().registry_auth().empty();
+  if (entry.executor.empty()) {
+    entry.executor = InferExecutor(parts_.executors, task, entry.status);
+    Store(id, entry);
+  }
+  if (!entry.external && stored->assigned && IsExternal(entry.executor)) {
+    entry.external = true;
+    Store(id, entry);
+  }
+  // An earlier release has stored it.
+  if (entry.boot_id.empty() && !parts_.boot_id.empty() && stored->assigned) {
+    entry.boot_id = parts_.boot_id;
+    Store(id, entry);
+  }
+}
+
+// An earlier release may have started a task with anonymous volumes that end with it. The task's
+// executor hands them to the slot. During an update, the slot gets those of the task that has come
+// furthest, and else of the task that stays.
+void Worker::AdoptSlotVolumes() {
+  using Rank = std::tuple<bool, pb::TaskState, bool, std::uint64_t, std::string>;
+  std::map<std::string, std::set<Rank, std::greater<>>> slots;
+  for (const auto& [id, entry] : tasks_) {
+    const bool adopts = entry.slot_volumes == volumes::kAdoptSlotVolumes;
+    if (!adopts && (!entry.slot_volumes.empty() || IsTerminal(entry.status.state()))) continue;
+    const pb::Task task = entry.Parse();
+    if (!GetsSlotVolumes(task, entry.executor)) continue;
+    slots[SlotVolumesKey(task.service_id(), task.slot())].emplace(
+        adopts, entry.status.state(), task.desired_state() <= pb::RUNNING,
+        task.spec_version().index(), id);
+  }
+  for (const auto& [slot, ranks] : slots) {
+    for (const Rank& rank : ranks) {
+      const auto& id = std::get<std::string>(rank);
+      Entry& entry = tasks_.at(id);
+      const bool is_best = rank == *ranks.begin();
+      if (!entry.slot_volumes.empty() || (!is_best && entry.HasStarted())) continue;
+      // A successor that has not started yet mounts what the slot adopts.
+      entry.slot_volumes = is_best ? volumes::kAdoptSlotVolumes : "true";
+      Store(id, entry);
+    }
+  }
 }
 
 void Worker::Apply(const pb::AssignmentsMessage& message) {
@@ -185,6 +222,9 @@ void Worker::TellKeepers() {
       if (entry.runner) ids.push_back(id);
     }
     for (const auto& [id, runner] : ending_) ids.push_back(id);
+    for (const std::string& id : adopting_) {
+      if (!ending_.contains(id)) ids.push_back(id);
+    }
     keeper->Retain(std::move(ids));
   }
 }
@@ -217,7 +257,7 @@ void Worker::Assign(const pb::Task& task) {
     entry.status = task.status();
     entry.boot_id = parts_.boot_id;
     entry.executor = ChooseExecutor(parts_.executors, task);
-    entry.slot_volumes = GetsSlotVolumes(task, entry.executor);
+    if (GetsSlotVolumes(task, entry.executor)) entry.slot_volumes = "true";
     entry.external = IsExternal(entry.executor);
   }
   bool same = !std::exchange(entry.lacks_login, false) && !fresh && *entry.data == *data;
@@ -234,7 +274,7 @@ void Worker::Assign(const pb::Task& task) {
 }
 
 bool Worker::GetsSlotVolumes(const pb::Task& task, const std::string& executor) const {
-  if (!keeps_data_ || task.has_job_iteration() || task.service_id().empty()) return false;
+  if (task.has_job_iteration() || task.service_id().empty()) return false;
   if (service_data::HasPolicy(task.service_annotations(), service_data::kDisposable)) return false;
   return std::ranges::count(VolumeStoresOf(parts_.executors), executor, &NamedStore::executor) > 0;
 }
@@ -327,7 +367,6 @@ void Worker::AddToSteps(const Entry& entry, const pb::Task& task) {
   const bool stray = !HasExecutor(parts_.executors, entry.executor);
   const StartStep::Circumstances circumstances{.executor = entry.executor,
                                                .stray = stray,
-                                               .keeps_data = keeps_data_,
                                                .prepared = entry.status.state() >= pb::READY,
                                                .may_run = stray || MayRun(entry.status.state()),
                                                .restarted = entry.restart_count() > 0};
@@ -372,7 +411,8 @@ void Worker::Store(const std::string& id, const Entry& entry) {
     bytes += EncodeTaskLabel(kRestartsLabel, std::to_string(entry.restart_count()));
   if (!entry.boot_id.empty()) bytes += EncodeTaskLabel(kBootLabel, entry.boot_id);
   if (entry.external) bytes += EncodeTaskLabel(kExternalTaskLabel, "true");
-  if (entry.slot_volumes) bytes += EncodeTaskLabel(volumes::kSlotVolumesLabel, "true");
+  if (!entry.slot_volumes.empty())
+    bytes += EncodeTaskLabel(volumes::kSlotVolumesLabel, entry.slot_volumes);
   bytes += EncodeTaskLabel(kExecutorLabel, entry.executor);
   parts_.writer->Append({TaskRecord::Kind::kTask, id, std::move(bytes)});
 }
@@ -415,8 +455,9 @@ Status Worker::Localize(const Entry& entry, pb::Task* task) const {
     mount->set_type(pb::Mount::BIND);
     mount->set_source(parts_.volumes->PathOf(volume_id));
   }
-  if (entry.slot_volumes) {
-    (*task->mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = "true";
+  if (!entry.slot_volumes.empty()) {
+    (*task->mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] =
+        entry.slot_volumes;
   }
   sharing_->Apply(task);
   return {};
@@ -556,6 +597,7 @@ void Worker::Remove(const std::string& id) {
     return;
   }
   parts_.writer->Append({TaskRecord::Kind::kReleased, id, ""});
+  if (entry.mapped().slot_volumes == volumes::kAdoptSlotVolumes && !refusing_) adopting_.insert(id);
   KeepOutput(entry.mapped());
   EndRunner(id, std::move(entry.mapped().runner), true);
 }
@@ -571,7 +613,8 @@ void Worker::EndRunner(const std::string& id, std::shared_ptr<TaskRunner> runner
 
 void Worker::OnEnded(const std::string& id, bool remove) {
   if (remove) {
-    parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
+    if (!ending_.at(id)->removal_failed()) adopting_.erase(id);
+    if (!adopting_.contains(id)) parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
     EndInSteps(id);
   }
   // The runner is still on the stack.

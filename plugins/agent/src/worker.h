@@ -69,9 +69,6 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
 
   // What tasks' templates may refer to; for tasks that begin later.
   void SetNode(std::shared_ptr<const pb::NodeDescription> node) { node_ = std::move(node); }
-  // The cluster has the defaults that keep data; for tasks that are assigned later. There is no way
-  // back, because a Docker Engine that comes to lead does not say so.
-  void KeepData() { keeps_data_ = true; }
   // Once, before anything is assigned: begins again what was here before.
   void Restore(StoredTasks tasks);
   // Secrets, configs, volumes, then tasks; a complete message also ends what it does not name.
@@ -124,7 +121,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::shared_ptr<TaskRunner> runner;  // null: no controller could be made
     std::string container_id;            // of an attachment
     bool lacks_login = false;            // it is from the task log, which keeps no logins
-    bool slot_volumes = false;           // see volumes::kSlotVolumesLabel
+    std::string slot_volumes;            // the value of volumes::kSlotVolumesLabel
     bool external = false;               // see kExternalTaskLabel
     std::string boot_id;                 // of the boot in which it may start
     SteadyTime changed;                  // when its status was set
@@ -153,6 +150,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
 
   // worker.cpp
   void Assign(const pb::Task& task);
+  void RestoreEntry(const std::string& id, StoredTask* stored);
+  void AdoptSlotVolumes();
   bool GetsSlotVolumes(const pb::Task& task, const std::string& executor) const;
   bool IsExternal(const std::string& executor) const;
   // Gives the runner this version of its task.
@@ -194,6 +193,9 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   std::shared_ptr<const pb::NodeDescription> node_;
   std::unordered_map<std::string, Entry> tasks_;
   std::unordered_map<std::string, std::shared_ptr<TaskRunner>> ending_;
+  // Removed tasks whose volumes their slots may not have adopted yet. If the removal fails, such a
+  // task stays in the task file for the next start, or its executor would delete it as an orphan.
+  std::set<std::string> adopting_;
   SlotOrder slots_;
   const std::shared_ptr<VolumeSharing> sharing_;
   const std::shared_ptr<DataGuard> guard_;
@@ -206,7 +208,6 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
       guard_.get(),               // its data is present, and has no conflicting writer
   };
   std::unique_ptr<StrayTasks> strays_;  // only during Restore
-  bool keeps_data_ = false;
   bool refusing_ = false;
   bool compare_statuses_ = false;
   bool networks_told_ = false;

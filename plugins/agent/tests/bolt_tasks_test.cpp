@@ -66,7 +66,7 @@ std::string Meta(std::uint64_t root, std::uint64_t transaction) {
   return std::string(8, '\0') + Raw(std::uint16_t{4}) + std::string(6, '\0') + meta + Raw(hash);
 }
 
-std::string File(std::vector<std::string> pages) {
+std::string BoltFile(std::vector<std::string> pages) {
   std::string file;
   for (std::string& page : pages) {
     page.resize((page.size() + kPage - 1) / kPage * kPage);
@@ -81,9 +81,10 @@ std::string Database() {
                  true};
   const Item two{"two", Inline({{"assigned", "\xff"}, {"data", "task two"}}), true};
   const Item left{"left", Inline({{"data", "not assigned"}}), true};
-  return File({Meta(99, 6), Meta(3, 7), std::string(kPage, '\0'), Leaf({{"v1", BucketAt(4), true}}),
-               Leaf({{"other", "value"}, {"tasks", BucketAt(5), true}}), Branch({6, 7}),
-               Leaf({one}), Leaf({left, two})});
+  return BoltFile({Meta(99, 6), Meta(3, 7), std::string(kPage, '\0'),
+                   Leaf({{"v1", BucketAt(4), true}}),
+                   Leaf({{"other", "value"}, {"tasks", BucketAt(5), true}}), Branch({6, 7}),
+                   Leaf({one}), Leaf({left, two})});
 }
 
 TEST(BoltTasksTest, ReadsWhatIsAssigned) {
@@ -98,7 +99,8 @@ TEST(BoltTasksTest, ReadsWhatIsAssigned) {
 }
 
 TEST(BoltTasksTest, OtherFilesAreSaidToBeOther) {
-  for (const std::string& file : {std::string(), std::string(100'000, 'x'), File({Meta(3, 1)})}) {
+  for (const std::string& file :
+       {std::string(), std::string(100'000, 'x'), BoltFile({Meta(3, 1)})}) {
     EXPECT_FALSE(ReadBoltTasks(file).ok());
   }
   EXPECT_EQ(ReadBoltTasks("").status().code(), Code::kInvalidArgument);
@@ -106,8 +108,9 @@ TEST(BoltTasksTest, OtherFilesAreSaidToBeOther) {
 
 // Pages that refer to themselves, and every kind of damage: an answer, always.
 TEST(BoltTasksTest, DamageIsAnAnswer) {
-  EXPECT_EQ(ReadBoltTasks(File({Meta(3, 6), Meta(3, 7), "", Branch({3, 3, 3})})).status().code(),
-            Code::kDataLoss);
+  EXPECT_EQ(
+      ReadBoltTasks(BoltFile({Meta(3, 6), Meta(3, 7), "", Branch({3, 3, 3})})).status().code(),
+      Code::kDataLoss);
   Simulation simulation(8);
   const std::string good = Database();
   for (int i = 0; i < 20'000; ++i) {

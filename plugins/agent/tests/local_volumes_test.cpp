@@ -5,9 +5,9 @@
 #include <random>
 
 #include "base/crc32c.h"
-#include "defaults/defaults.h"
 #include "rig.h"
 #include "stream_stubs.h"
+#include "task_log.h"
 #include "volume_calls.h"
 #include "volume_stores.h"
 #include "volumes/delegating_store.h"
@@ -163,14 +163,6 @@ class LocalVolumesTest : public testing::Test {
     rig.sim.RunFor(2s);
     return rig.manager.Newest(id);
   }
-  // Tells the agent that the cluster has defaults 3.
-  void UseDefaultsVersion3() {
-    pb::SessionMessage message;
-    message.set_session_id("session-1");
-    defaults::SetDefaults(3, message.mutable_node());
-    rig.manager.Say(message);
-    rig.sim.Settle();
-  }
 
   Rig rig;
   ExecutorWithVolumes first;
@@ -310,34 +302,29 @@ TEST_F(LocalVolumesTest, ANewVolumeGoesOnlyToAnExecutorThatReadsIt) {
   EXPECT_TRUE(first.kept.empty() && first.sides.empty());
 }
 
-TEST_F(LocalVolumesTest, OnlyDefaults3WaitForAnExecutorThatMayHaveTheData) {
+TEST_F(LocalVolumesTest, ATaskWaitsForAnExecutorThatMayHaveTheData) {
   second.down = true;
-  rig.Change(User("before", "a"));
-  EXPECT_EQ(StatusOf("before").state(), pb::RUNNING);
-  UseDefaultsVersion3();
-  rig.Change(User("after", "b"));
-  EXPECT_THAT(StatusOf("after").err(), HasSubstr("second cannot list"));
+  rig.Change(User("t", "b"));
+  EXPECT_THAT(StatusOf("t").err(), HasSubstr("second cannot list"));
   second.down = false;
-  EXPECT_EQ(StatusOf("after").state(), pb::RUNNING);
+  EXPECT_EQ(StatusOf("t").state(), pb::RUNNING);
 }
 
-TEST_F(LocalVolumesTest, OnlyTasksFromAfterDefaults3GetSlotVolumesAlsoAfterARestart) {
-  rig.Change(User("before", ""));
-  UseDefaultsVersion3();
+TEST_F(LocalVolumesTest, TasksKeepTheirSlotVolumesAfterARestart) {
   pb::Task job = User("job", "");
   job.mutable_job_iteration();
   pb::Task cache = User("cache", "");
   (*cache.mutable_service_annotations()->mutable_labels())["swarm.volumes"] = "disposable";
-  for (const pb::Task& task : {job, cache, User("after", "")}) rig.Change(task);
-  EXPECT_EQ(StatusOf("after").state(), pb::RUNNING);
+  for (const pb::Task& task : {job, cache, User("t", "")}) rig.Change(task);
+  EXPECT_EQ(StatusOf("t").state(), pb::RUNNING);
   rig.Stop();
   rig.Start();
   for (const auto& [id, task] : first.tasks) {
-    EXPECT_EQ(volumes::HasSlotVolumes(task.made_from), id == "after") << id;
+    EXPECT_EQ(volumes::HasSlotVolumes(task.made_from), id == "t") << id;
   }
-  const pb::Task& after = first.tasks["after"].made_from;
+  const pb::Task& task = first.tasks["t"].made_from;
   const NodeVolume slot =
-      volumes::VolumeOf(volumes::WithSlotSource(after, after.spec().container().mounts(0)));
+      volumes::VolumeOf(volumes::WithSlotSource(task, task.spec().container().mounts(0)));
   first.Add(slot.name()).MergeFrom(slot);
   EXPECT_TRUE(List()[slot.name()].in_use());
   rig.Assign({User("by-name", slot.name())});
@@ -350,6 +337,47 @@ TEST_F(LocalVolumesTest, OnlyTasksFromAfterDefaults3GetSlotVolumesAlsoAfterARest
   ASSERT_EQ(StatusOf("next").state(), pb::RUNNING);
   EXPECT_EQ(second.tasks["next"].updates.at(0).spec().container().mounts(0).source(),
             "/disk/" + slot.name());
+}
+
+TEST_F(LocalVolumesTest, EachSlotAdoptsTheVolumesOfOneTaskOfAnEarlierRelease) {
+  rig.Stop();
+  {
+    TaskLog log(rig.machine.runtime().files(), rig.parameters.state_dir);
+    ASSERT_TRUE(log.Open().ok());
+    const auto store = [&log](const std::string& id, std::uint64_t slot, std::uint64_t version,
+                              pb::TaskState desired, pb::TaskState state) {
+      pb::Task task = User(id, "");
+      task.set_slot(slot);
+      task.mutable_spec_version()->set_index(version);
+      task.set_desired_state(desired);
+      pb::TaskStatus status;
+      status.set_state(state);
+      ASSERT_TRUE(log.Append({{TaskRecord::Kind::kTask, id, task.SerializeAsString()},
+                              {TaskRecord::Kind::kStatus, id, status.SerializeAsString()}})
+                      .ok());
+    };
+    store("ended", 1, 2, pb::RUNNING, pb::FAILED);
+    store("adopts-stopping", 1, 1, pb::SHUTDOWN, pb::RUNNING);
+    store("outdated", 2, 1, pb::RUNNING, pb::RUNNING);
+    store("adopts-newer", 2, 2, pb::RUNNING, pb::RUNNING);
+    store("rolled-back", 3, 2, pb::SHUTDOWN, pb::RUNNING);
+    store("adopts-wanted", 3, 1, pb::RUNNING, pb::RUNNING);
+    store("adopts-running", 4, 1, pb::SHUTDOWN, pb::RUNNING);
+    store("pulling", 4, 2, pb::RUNNING, pb::PREPARING);
+  }
+  for (int start = 0; start < 2; ++start) {
+    rig.Start();
+    EXPECT_EQ(first.tasks.size(), 8u);
+    for (const auto& [id, task] : first.tasks) {
+      const auto& labels = task.made_from.annotations().labels();
+      const auto label = labels.find(volumes::kSlotVolumesLabel);
+      EXPECT_EQ(label != labels.end() ? label->second : "", id.starts_with("adopts")
+                                                                ? volumes::kAdoptSlotVolumes
+                                                                : (id == "pulling" ? "true" : ""))
+          << id;
+    }
+    rig.Stop();
+  }
 }
 
 TEST_F(LocalVolumesTest, ATaskIsNotPreparedWithoutTheDataThatItExpects) {
@@ -367,7 +395,6 @@ TEST_F(LocalVolumesTest, ATaskIsNotPreparedWithoutTheDataThatItExpects) {
 }
 
 TEST_F(LocalVolumesTest, ANewDatabaseGetsNoSecondServerEvenAfterARestartOfTheAgent) {
-  UseDefaultsVersion3();
   FolderProbe& probe = first.AddProbed("db");
   rig.Change(Writer("one", "db", 1));
   rig.Change(Writer("two", "db", 2));
@@ -387,7 +414,6 @@ TEST_F(LocalVolumesTest, ANewDatabaseGetsNoSecondServerEvenAfterARestartOfTheAge
 }
 
 TEST_F(LocalVolumesTest, ADatabaseIsSharedOnlyWithinAStackOrWithTheSharedLabel) {
-  UseDefaultsVersion3();
   AddDatabase("db", FolderProbe::NESTED);
   EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_db")), "runs");
   EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_backup")), "runs");
@@ -401,7 +427,6 @@ TEST_F(LocalVolumesTest, ADatabaseIsSharedOnlyWithinAStackOrWithTheSharedLabel) 
 }
 
 TEST_F(LocalVolumesTest, AnotherStackWaitsForADatabaseThatIsCreatedLate) {
-  UseDefaultsVersion3();
   FolderProbe& probe = first.AddProbed("db");
   probe.set_has_files(false);
   EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_db")), "runs");
@@ -414,7 +439,6 @@ TEST_F(LocalVolumesTest, AnotherStackWaitsForADatabaseThatIsCreatedLate) {
 }
 
 TEST_F(LocalVolumesTest, TasksWithoutTheStrictWriterLabelMayShareADatabase) {
-  UseDefaultsVersion3();
   AddDatabase("db", FolderProbe::SERVED).add_foreign_writers()->set_confirmed(true);
   for (const char* name : {"tools_backup", "shop_db"}) {
     pb::Task task = StrictWriter(name);
@@ -425,7 +449,6 @@ TEST_F(LocalVolumesTest, TasksWithoutTheStrictWriterLabelMayShareADatabase) {
 }
 
 TEST_F(LocalVolumesTest, ServersWithDatabasesOfTheirOwnShareBackups) {
-  UseDefaultsVersion3();
   const auto server = [this](const std::string& name) {
     pb::Task task = StrictWriter(name, "postgres");
     pb::Mount& own = *task.mutable_spec()->mutable_container()->add_mounts();
@@ -444,7 +467,6 @@ TEST_F(LocalVolumesTest, ServersWithDatabasesOfTheirOwnShareBackups) {
 }
 
 TEST_F(LocalVolumesTest, ATaskWaitsForAForeignWriterAlsoAfterARestartOfTheAgent) {
-  UseDefaultsVersion3();
   FolderProbe& probe = AddDatabase("db", FolderProbe::SERVED);
   probe.add_foreign_writers()->set_name("process 7 (postgres)");
   const std::vector tasks = {StrictWriter("shop_db"), StrictWriter("shop_backup")};
@@ -453,7 +475,6 @@ TEST_F(LocalVolumesTest, ATaskWaitsForAForeignWriterAlsoAfterARestartOfTheAgent)
                 HasSubstr("in use by process 7 (postgres): stop that process"));
   rig.Stop();
   rig.Start();
-  UseDefaultsVersion3();
   rig.Assign(tasks);
   for (const pb::Task& task : tasks) EXPECT_EQ(StatusOf(task.id()).state(), pb::STARTING);
   probe.clear_foreign_writers();
@@ -461,7 +482,6 @@ TEST_F(LocalVolumesTest, ATaskWaitsForAForeignWriterAlsoAfterARestartOfTheAgent)
 }
 
 TEST_F(LocalVolumesTest, NonDatabaseDataWaitsOnlyForAComposeProjectOfTheSameName) {
-  UseDefaultsVersion3();
   first.AddProbed("db").set_has_files(true);
   FolderProbe::ForeignWriter& container = *first.AddProbed("db").add_foreign_writers();
   container.set_confirmed(true);
@@ -472,7 +492,6 @@ TEST_F(LocalVolumesTest, NonDatabaseDataWaitsOnlyForAComposeProjectOfTheSameName
 }
 
 TEST_F(LocalVolumesTest, ReplicasShareOtherDataUnlessTheLabelForbidsIt) {
-  UseDefaultsVersion3();
   first.AddProbed("db").set_has_files(true);
   rig.Assign({Writer("one", "web", 1), Writer("two", "web", 2)});
   rig.sim.RunFor(2s);

@@ -4,7 +4,6 @@
 
 #include <sstream>
 
-#include "defaults/defaults.h"
 #include "rig.h"
 #include "silent_networks.h"
 #include "swarm/fingerprint.h"
@@ -80,7 +79,6 @@ TEST(AgentSessionTest, WhenAManagersMachineIsSilentTheSessionMustAnswerWithinASe
   Rig rig;
   rig.parameters.networks = &networks;
   rig.manager.greeting.add_managers()->mutable_peer()->set_addr("10.0.0.1:4242");
-  defaults::SetDefaults(3, rig.manager.greeting.mutable_node());
   rig.Start();
   networks.Tell({"10.0.0.7", rig.sim.Now(), false});
   networks.Tell({"10.0.0.1", rig.sim.Now(), false});

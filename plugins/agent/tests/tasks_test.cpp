@@ -448,6 +448,33 @@ TEST(AgentTasksTest, LeavingDoesNotWaitForEver) {
   rig.sim.Settle();
 }
 
+TEST(AgentTasksTest, ATaskWhoseVolumesAreToBeAdoptedIsKeptUntilItsRemovalSucceeds) {
+  Rig rig;
+  {
+    TaskLog log(rig.machine.runtime().files(), rig.parameters.state_dir);
+    ASSERT_TRUE(log.Open().ok());
+    pb::Task task = MakeTask("a");
+    (*task.mutable_annotations()->mutable_labels())["swarm.slot-volumes"] = "adopt";
+    ASSERT_TRUE(log.Append({{TaskRecord::Kind::kTask, "a", task.SerializeAsString()},
+                            {TaskRecord::Kind::kReleased, "a", ""}})
+                    .ok());
+  }
+  rig.executor.automatic = false;
+  rig.Start();
+  ASSERT_EQ(rig.executor.tasks["a"].running, "remove");
+  while (rig.executor.tasks["a"].running == "remove") {
+    rig.executor.tasks["a"].End(StepResult::Failed({Code::kUnavailable, "the disk is full"}));
+    rig.sim.RunFor(10s);
+  }
+  rig.executor.automatic = true;
+  for (const bool is_stored : {true, false}) {
+    rig.Stop();
+    rig.executor.tasks.clear();
+    rig.Start();
+    EXPECT_EQ(rig.executor.tasks.contains("a"), is_stored);
+  }
+}
+
 TEST(AgentTasksTest, FailedRemovalIsTriedAgain) {
   Rig rig;
   rig.Start();

@@ -85,8 +85,7 @@ void RecordService::AddUnread(Search& search, const std::string& node_id, const 
   }
   if (why.code() == Code::kUnimplemented) {
     unread->set_reason(
-        "it keeps no audit log: it is a Docker Engine or an earlier release, or it lacks the "
-        "plugin audit");
+        "it keeps no audit log: it is a Docker Engine, or it lacks the plugin audit");
   } else if (why.code() == Code::kUnavailable || why.code() == Code::kDeadlineExceeded) {
     unread->set_reason("it does not answer");
   } else {

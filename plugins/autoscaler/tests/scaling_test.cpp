@@ -5,7 +5,6 @@
 #include <string>
 
 #include "autoscaler.h"
-#include "defaults/defaults.h"
 #include "fakes/world.h"
 #include "swarm/admission.h"
 
@@ -219,11 +218,10 @@ TEST_F(AutoscalerTest, AdmissionOverridesTheLabelsAndIsRetriedOnceAMinute) {
       (*spec.mutable_annotations()->mutable_labels())["swarm.autoscale.max"] = "30";
     });
   };
-  set_least("6");
-  EXPECT_EQ(ReplicasAfter(1min), 6U) << "before defaults 3, a refusal is only a warning";
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
+  set_least("4");
+  EXPECT_EQ(ReplicasAfter(1min), 4U);
   set_least("20");
-  EXPECT_EQ(ReplicasAfter(10min), 6U);
+  EXPECT_EQ(ReplicasAfter(10min), 4U);
   EXPECT_GE(rule.asked, 5);
   EXPECT_LE(rule.asked, 12);
   world_.UpdateService("web", [](pb::ServiceSpec& spec) {

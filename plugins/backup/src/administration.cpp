@@ -2,20 +2,12 @@
 
 #include <algorithm>
 #include "backup/storage_variables.h"
-#include "defaults/defaults.h"
 #include "generations.h"
 #include "recovery.h"
 #include "swarm/times.h"
 
 namespace swarm::backup {
 namespace {
-
-Status CheckCluster(const Reader& store) {
-  if (defaults::KeepsData(defaults::DefaultsOf(store))) return Status::Ok();
-  return {Code::kFailedPrecondition,
-          "backups of volumes need version 3 of the cluster's defaults"
-          "\nhint: see `swarmctl cluster update default --defaults 3 --dry-run`"};
-}
 
 std::int64_t NowMs(const Job& job) {
   return job.Now().time_since_epoch() / std::chrono::milliseconds(1);
@@ -97,7 +89,6 @@ Status EnableBackups(Job& job, const api::BackupSettings& request) {
                 kLastingCredentialsHint};
   }
   const ViewPtr view = job.Read();
-  SWARM_RETURN_IF_ERROR(CheckCluster(*view));
   api::BackupSettings settings;
   settings.set_schedule(kDefaultSchedule);
   settings.set_zone("UTC");

@@ -170,7 +170,7 @@ Status RepositoryService::GetCoverage(const CallContext& /*call*/,
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*view));
   api::BackupCoverage out;
   out.set_repository(WithoutPassword(settings.repository().address()));
-  out.set_knows_parts(true);
+  out.set_knows_parts(true);  // swarmctl 0.5.0 needs it
   out.set_superseded(settings.has_superseded_at());
   if (auto recovery = kRecovery.Get(*view, kOnlyKey))
     *out.mutable_recovery() = *std::move(recovery);

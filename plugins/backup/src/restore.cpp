@@ -10,7 +10,6 @@
 #include "audit/recorder.h"
 #include "base/cluster_name.h"
 #include "consensus/set_aside.h"
-#include "defaults/defaults.h"
 #include "restored_store.h"
 #include "swarm/files.h"
 #include "swarm/ids.h"
@@ -161,24 +160,18 @@ std::vector<std::string> BackupRestorer::CandidateNodeIds(const pb::StoreSnapsho
   return ids;
 }
 
-// Handles the node labels of a machine that has a manager's ID, but not that manager's volumes.
-// Drops the labels if the cluster keeps tasks with their data, and warns in either case.
-void BackupRestorer::DropOrWarnOfLabels(const pb::Cluster& cluster, pb::Node* node) {
+// Drops the node labels of a machine that has a manager's ID, but not that manager's volumes.
+void BackupRestorer::DropLabels(pb::Node* node) {
   const auto& labels = node->spec().annotations().labels();
   if (labels.empty()) return;
-  const bool drop = defaults::KeepsData(defaults::DefaultsOf(&cluster));
   std::string command = "swarmctl node update " + node->id();
-  for (const auto& [key, value] :
-       std::map<std::string, std::string>(labels.begin(), labels.end())) {
-    command.append(drop ? " --label-add " : " --label-rm ").append(key);
-    if (drop) command.append("=").append(value);
-  }
-  context_.logger().Warn(drop ? "the state folder was empty, so this node does not get its former "
-                                "labels; add the labels that still apply"
-                              : "the state folder was empty, but this node has its former labels; "
-                                "remove the labels that refer to lost data",
-                         {{"command", command}});
-  if (drop) node->mutable_spec()->mutable_annotations()->clear_labels();
+  for (const auto& [key, value] : std::map<std::string, std::string>(labels.begin(), labels.end()))
+    command.append(" --label-add ").append(key).append("=").append(value);
+  context_.logger().Warn(
+      "the state folder was empty, so this node does not get its former labels; add the labels "
+      "that still apply",
+      {{"command", command}});
+  node->mutable_spec()->mutable_annotations()->clear_labels();
 }
 
 Status BackupRestorer::WriteManager(const IdentityRequest& request, Contents contents,
@@ -196,11 +189,10 @@ Status BackupRestorer::WriteManager(const IdentityRequest& request, Contents con
   if (cluster == objects.clusters().end()) return {Code::kDataLoss, "the backup holds no cluster"};
   pb::Node* namesake = FindManagerNamed(&objects, context_.node().hostname);
   const bool empty_disk = fetched != nullptr || !files_.Exists(request.state_dir + "/worker");
-  // With defaults 3, a machine with an empty disk does not take the ID of the manager with its
+  // A machine with an empty disk does not take the ID of the manager with its
   // hostname: that manager's labels and volumes belong to the lost disk, which may come back.
-  const bool is_new = empty_disk && defaults::KeepsData(defaults::DefaultsOf(&*cluster));
   const std::vector<std::string> managers =
-      CandidateNodeIds(objects, is_new ? nullptr : namesake, request.state_dir);
+      CandidateNodeIds(objects, empty_disk ? nullptr : namesake, request.state_dir);
   SWARM_RETURN_IF_ERROR(restorer->RestoreIdentity(request, *cluster, managers, former));
   SWARM_ASSIGN_OR_RETURN(const NodeIdentity identity, identities->LoadOrCreate(request));
   SWARM_ASSIGN_OR_RETURN(const LogKeys keys, identities->LoadLogKeys(request));
@@ -220,7 +212,7 @@ Status BackupRestorer::WriteManager(const IdentityRequest& request, Contents con
         "this machine has taken the ID of one of the backup's managers. Never start that manager "
         "from its old disk again: both machines could become the leader under the same ID",
         {{"node.id", identity.node_id}});
-    DropOrWarnOfLabels(*cluster, own);
+    DropLabels(own);
   }
   RecordRestore(contents.header, now, &objects);
   if (fetched != nullptr)

@@ -36,7 +36,7 @@ class BackupRestorer final : public Provides<Restorer>, public RemoteRestorer {
                       const FetchedState* fetched = nullptr);
   std::vector<std::string> CandidateNodeIds(const pb::StoreSnapshot& objects,
                                             const pb::Node* namesake, const std::string& state_dir);
-  void DropOrWarnOfLabels(const pb::Cluster& cluster, pb::Node* node);
+  void DropLabels(pb::Node* node);
   Status UndoRestore(const std::string& state_dir, const std::string& former);
 
   InstanceContext& context_;

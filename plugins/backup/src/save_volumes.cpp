@@ -76,6 +76,7 @@ Result<NodeSnapshot> TakeSnapshot(Job& job, NodeRequest request) {
 
 class VolumeSaver {
  public:
+  // kArchive is one tar archive, for a leader without FUSE and for paths that restic cannot open.
   enum class Form : std::uint8_t { kDraft, kFiles, kArchive };
 
   VolumeSaver(Job& job, const Repository& repository, History* history, const Items& group)

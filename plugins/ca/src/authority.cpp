@@ -279,8 +279,8 @@ void Authority::Issue(const CallContextPtr& context, const pb::IssueNodeCertific
       if (role == pb::MANAGER && !CanLead(*cluster_, *context)) {
         return reply(Status(
             Code::kInvalidArgument,
-            "this cluster encrypts all traffic between nodes, so its managers must run swarmd "
-            "0.5.0 or later\nhint: install a current swarmd on this machine, then join again"));
+            "this cluster encrypts all traffic between nodes, so its managers must run swarmd\n"
+            "hint: install swarmd on this machine, then join again"));
       }
       return Admit(role, request, std::move(reply));
     }

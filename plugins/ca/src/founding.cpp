@@ -4,7 +4,7 @@
 #include <span>
 
 #include "base/cluster_name.h"
-#include "defaults/defaults.h"
+#include "peers/previous_release.h"
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
 #include "swarm/ids.h"
@@ -37,7 +37,7 @@ void FillSpec(pb::ClusterSpec& spec, const NodeInfo& node) {
 }
 
 pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& external,
-                       int config_version, const FoundingOptions& options, Random& random) {
+                       const FoundingOptions& options, Random& random) {
   pb::Cluster cluster;
   cluster.set_id(node.cluster_id);
   cluster.set_vxlanudpport(options.data_path_port);
@@ -48,7 +48,7 @@ pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& 
     cluster.set_subnetsize(pools.subnet_size);
   }
   FillSpec(*cluster.mutable_spec(), node);
-  defaults::SetInitialDefaults(config_version, &cluster);
+  peers::MarkCluster(&cluster);
   for (const pb::ExternalCA& authority : external) {
     *cluster.mutable_spec()->mutable_ca_config()->add_external_cas() = authority;
   }
@@ -108,21 +108,20 @@ std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader) {
 }
 
 TransactionFn FoundingTransaction(const NodeInfo& info, Random& random,
-                                  const std::vector<pb::ExternalCA>& external, int config_version,
+                                  const std::vector<pb::ExternalCA>& external,
                                   const FoundingOptions& options) {
   // Made once, outside: a transaction may run again and must then write the same.
-  return
-      [cluster = NewCluster(info, external, config_version, options, random),
-       node = NewNode(info, options), ingress = IngressNetwork(random)](Transaction& tx) -> Status {
-        if (!FindCluster(tx)) {
-          SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Cluster>(cluster)));
-        }
-        if (!tx.Get<pb::Node>(node.id())) {
-          SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Node>(node)));
-          SWARM_RETURN_IF_ERROR(MakeIngress(tx, ingress));
-        }
-        return {};
-      };
+  return [cluster = NewCluster(info, external, options, random), node = NewNode(info, options),
+          ingress = IngressNetwork(random)](Transaction& tx) -> Status {
+    if (!FindCluster(tx)) {
+      SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Cluster>(cluster)));
+    }
+    if (!tx.Get<pb::Node>(node.id())) {
+      SWARM_RETURN_IF_ERROR(tx.Create(std::make_shared<pb::Node>(node)));
+      SWARM_RETURN_IF_ERROR(MakeIngress(tx, ingress));
+    }
+    return {};
+  };
 }
 
 }  // namespace swarm::ca

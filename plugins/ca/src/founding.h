@@ -24,10 +24,9 @@ struct FoundingOptions {
 std::shared_ptr<const pb::Cluster> FindCluster(const Reader& reader);
 
 // A transaction that makes the objects which are absent and leaves the others as they are.
-// `external`: who signs certificates besides, or instead of, the cluster. `config_version`: see
-// swarm/config_version.h.
+// `external`: who signs certificates besides, or instead of, the cluster.
 TransactionFn FoundingTransaction(const NodeInfo& node, Random& random,
                                   const std::vector<pb::ExternalCA>& external = {},
-                                  int config_version = 1, const FoundingOptions& options = {});
+                                  const FoundingOptions& options = {});
 
 }  // namespace swarm::ca

@@ -5,14 +5,19 @@
 
 #include "cfssl/spec.h"
 #include "identity.h"
+#include "migration.h"
+#include "peers/previous_release.h"
+#include "swarm/bind.h"
 #include "swarm/ca.h"
-#include "swarm/config_version.h"
 #include "swarm/consensus.h"
 #include "swarm/rpc_typed.h"
+#include "swarm/store_errors.h"
 
 namespace swarm::ca {
 
 namespace {
+
+constexpr Duration kMigrationRetry = std::chrono::seconds(2);
 
 // Handlers run on any thread: they carry each call to the loop. A call that arrives during Stop is
 // dropped with it, which answers the caller.
@@ -117,18 +122,34 @@ void Server::Start(Function<void(Status)> done) noexcept {
         "node can join; to start over, remove the state directory",
         {{"path", node.state_dir}});
   }
-  held->Update(
-      FoundingTransaction(node, *context_.runtime().NewRandom(), *external,
-                          ConfigVersionOf(context_), OptionsToFoundWith(cluster.get(), logger)),
-      [this, weak = std::weak_ptr(authority_), loop = std::weak_ptr(loop_),
-       done = std::move(done)](Result<Index> founded) mutable {
-        const auto held = loop.lock();
-        if (!held) return;
-        held->Post([this, weak, status = founded.status(), done = std::move(done)]() mutable {
-          if (!status.ok()) return done(status.WithContext("cannot set up the cluster"));
-          if (weak.lock()) Serve(std::move(done));
+  held->Update(FoundingTransaction(node, *context_.runtime().NewRandom(), *external,
+                                   OptionsToFoundWith(cluster.get(), logger)),
+               Bind(loop_, std::weak_ptr(authority_),
+                    [this, store = *store, held,
+                     done = std::move(done)](const Result<Index>& founded) mutable {
+                      if (!founded.ok())
+                        return done(founded.status().WithContext("cannot set up the cluster"));
+                      MigrateAndServe(*store, held, std::move(done));
+                    }));
+}
+
+void Server::MigrateAndServe(Store& store, const WriterPtr& writer, Function<void(Status)> done) {
+  const Logger logger = context_.logger().ForModule("migration");
+  auto finish = [this, &store, writer, logger,
+                 done = std::move(done)](const Status& status) mutable {
+    if (store_errors::Is(status, store_errors::kLostLeader))
+      return done(status.WithContext("cannot migrate the store"));
+    if (status.ok() || stopped_) return Serve(std::move(done));
+    logger.Warn("the migration of the store was cut short", {{"error", status.message()}});
+    const auto cluster = FindCluster(*store.Read());
+    if (cluster && peers::IsMarked(*cluster)) return Serve(std::move(done));
+    // No component may act on objects that are not migrated.
+    migration_retry_ =
+        loop_->After(kMigrationRetry, [this, &store, writer, done = std::move(done)]() mutable {
+          MigrateAndServe(store, writer, std::move(done));
         });
-      });
+  };
+  Migrate(store.Read(), *writer, logger, Bind(loop_, std::weak_ptr(authority_), std::move(finish)));
 }
 
 void Server::Serve(Function<void(Status)> done) {
@@ -159,6 +180,7 @@ void Server::Stop(Function<void()> done) noexcept {
   if (!loop_) return done();
   loop_->Post([this, done = std::move(done)]() mutable {
     stopped_ = true;
+    migration_retry_.reset();
     registrations_.clear();
     authority_->Stop();
     done();

@@ -25,6 +25,7 @@ class Server final : public Instance {
   void Stop(Function<void()> done) noexcept override;
 
  private:
+  void MigrateAndServe(Store& store, const WriterPtr& writer, Function<void(Status)> done);
   void Serve(Function<void(Status)> done);
   Status RegisterMethods();
   std::shared_ptr<ExternalSigning> MakeExternal();
@@ -38,7 +39,8 @@ class Server final : public Instance {
   std::shared_ptr<Loop> loop_;
   std::shared_ptr<Authority> authority_;  // made by Start; used on the loop
   std::vector<std::unique_ptr<Registration>> registrations_;
-  bool stopped_ = false;  // on the loop
+  std::unique_ptr<Timer> migration_retry_;  // on the loop
+  bool stopped_ = false;                    // on the loop
 };
 
 }  // namespace swarm::ca

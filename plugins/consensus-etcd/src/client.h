@@ -40,7 +40,6 @@ struct Wanted {
   std::string cluster_id{};
   std::string log_id{};
   std::uint64_t etcd_id = 0;
-  bool may_create_on_minority = false;
 };
 
 class Survey;
@@ -53,8 +52,6 @@ class Client {
   ~Client();
 
   void ExpectLog(const std::string& log_id) { wanted_.log_id = log_id; }
-  // Lets the first choice of an endpoint succeed without an existing log and without a majority.
-  void AllowCreationOnMinority() { wanted_.may_create_on_minority = true; }
   const std::string& endpoint() const { return EndpointOf(connection_); }
 
   // These calls try each endpoint before they fail. An empty `end` reads one key. A `limit` of 0

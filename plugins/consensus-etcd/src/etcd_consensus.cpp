@@ -6,7 +6,6 @@
 #include "consensus/log_range.h"
 #include "encryption.h"
 #include "local_file.h"
-#include "swarm/config_version.h"
 #include "swarm/fatal.h"
 #include "swarm/store_errors.h"
 
@@ -22,8 +21,6 @@ Status NotLeading() { return store_errors::Make(store_errors::kLostLeader); }
 
 Result<std::unique_ptr<EtcdConsensus>> EtcdConsensus::Create(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN(Options options, ReadOptions(context.settings()));
-  options.creator_must_compact = ConfigVersionOf(context) >= 3;
-  options.creator_needs_majority = ConfigVersionOf(context) >= 3;
   Host host{context.runtime(), context.network(),
             context.router(),  FindMetrics(context),
             context.logger(),  [&context](Status why) { ReportFatal(context, std::move(why)); }};

@@ -45,8 +45,6 @@ void Opening::Open(Done done) {
     context_.client.ExpectLog(local->log_id());
   } else if (code != Code::kNotFound && !replaces_folder_) {
     return Finish(local.status());
-  } else if (node.join_address.empty() && !context_.options.creator_needs_majority) {
-    context_.client.AllowCreationOnMinority();
   }
   reader_.ReadState([this](const Result<State>& state) {
     if (state.ok()) return local_ ? Continue(*state) : CreateOrJoin(*state);
@@ -63,7 +61,6 @@ void Opening::Open(Done done) {
 
 void Opening::Restore(const StoreImage& image, Done done) {
   done_ = std::move(done);
-  if (!context_.options.creator_needs_majority) context_.client.AllowCreationOnMinority();
   reader_.ReadState([this, &image](const Result<State>& state) {
     if (!state.ok()) return Finish(state.status());
     state->group.exists() ? Finish(PrefixInUse(context_, *state)) : CreateNewLog(&image);
@@ -131,8 +128,7 @@ void Opening::CreateOrJoin(const State& state) {
 }
 
 void Opening::CheckAndCreateLog() {
-  if (!context_.options.compact || !context_.options.creator_must_compact)
-    return CreateNewLog(nullptr);
+  if (!context_.options.compact) return CreateNewLog(nullptr);
   context_.client.CheckRightToCompact(callbacks_.Wrap([this](const Status& right) {
     if (right.code() != Code::kPermissionDenied) return CreateNewLog(nullptr);
     Finish(Status(Code::kFailedPrecondition, right.message()));

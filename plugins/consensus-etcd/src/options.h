@@ -63,12 +63,6 @@ struct Options {
   std::uint64_t snapshot_interval = 10'000;  // 0: never
   std::uint64_t entries_kept = 500;
   bool compact = true;
-  // True if swarmd's YAML file has `version: 3` or later. Earlier releases created a cluster even
-  // if the etcd user could not compact.
-  bool creator_must_compact = false;
-  // True if swarmd's YAML file has `version: 3` or later. Earlier releases created a cluster at any
-  // endpoint that answered.
-  bool creator_needs_majority = false;
 };
 
 // InvalidArgument names the setting that is wrong.

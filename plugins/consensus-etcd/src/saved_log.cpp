@@ -7,7 +7,6 @@
 #include "local_file.h"
 #include "opening.h"
 #include "reader.h"
-#include "swarm/config_version.h"
 
 namespace swarm::etcd {
 namespace {
@@ -60,7 +59,6 @@ Result<SavedContent> ReadContent(Context& context, Reader& reader,
 
 Result<std::unique_ptr<EtcdSavedLog>> EtcdSavedLog::Make(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN(Options options, ReadOptions(context.settings()));
-  options.creator_needs_majority = ConfigVersionOf(context) >= 3;
   return std::make_unique<EtcdSavedLog>(context.runtime(), context.network(), std::move(options),
                                         context.logger());
 }

@@ -109,7 +109,7 @@ bool Survey::IsConfirmed(const Endpoint& endpoint) const {
 bool Survey::MayChoose(const Endpoint& endpoint) const {
   if (!endpoint.answered()) return false;
   if (IsConfirmed(endpoint)) return true;
-  if (wanted_.etcd_id == 0) return HasLog(endpoint) || wanted_.may_create_on_minority;
+  if (wanted_.etcd_id == 0) return HasLog(endpoint);
   return endpoint.etcd_id == wanted_.etcd_id && (HasLog(endpoint) || wanted_.log_id.empty());
 }
 

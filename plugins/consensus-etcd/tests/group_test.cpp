@@ -373,7 +373,6 @@ TEST_F(EtcdGroupTest, DamagedValuesAreRefusedOrHarmless) {
 }
 
 TEST_F(EtcdGroupTest, OnlyCreatingAClusterNeedsTheRightToCompact) {
-  rig_.options.creator_must_compact = true;
   rig_.Add().bridge.may_compact = false;
   EXPECT_THAT(rig_.Start(0).message(), HasSubstr("set plugins.consensus.compact to false"));
   EXPECT_THAT(rig_.Dump(), IsEmpty());

@@ -12,14 +12,13 @@
 #include "cluster_methods.h"
 #include "cluster_redaction.h"
 #include "consensus/timing_label.h"
-#include "defaults/defaults.h"
 #include "durations.h"
 #include "network_report/encryption.h"
+#include "peers/previous_release.h"
 #include "pki/certificate.h"
 #include "pki/text_keys.h"
 #include "root_rotation.h"
 #include "slots/standbys.h"
-#include "swarm/config_version.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -113,28 +112,13 @@ bool KeepLabel(std::string_view name, const pb::Cluster& stored, pb::Cluster* cl
   return same;
 }
 
-// A cluster may get each label of its defaults later, but never loses or changes one.
-Status KeepDefaults(const pb::Cluster& stored, const Reader& reader, pb::Cluster* cluster) {
-  const auto& before = stored.spec().annotations().labels();
-  for (const std::string_view name : {kConfigVersionLabel, defaults::kDefaultsLabel}) {
-    if (before.contains(std::string(name)) && !KeepLabel(name, stored, cluster)) {
-      return Invalid("the label " + std::string(name) +
-                     " cannot be changed once it is set: leave it unchanged, or omit it");
-    }
+// Only the migration of stored state writes these labels. A client that added them would prevent
+// the migration, and a client that removed them would repeat it.
+void KeepMarks(const pb::Cluster& stored, pb::Cluster* cluster) {
+  for (const char* key : {peers::kVersionLabel, peers::kDefaultsLabel}) {
+    cluster->mutable_spec()->mutable_annotations()->mutable_labels()->erase(key);
+    KeepLabel(key, stored, cluster);
   }
-  const auto& labels = cluster->spec().annotations().labels();
-  const std::string key(defaults::kDefaultsLabel);
-  const std::string newest = std::to_string(defaults::kNewestDefaults);
-  if (!before.contains(key) && labels.contains(key) && labels.at(key) != newest) {
-    return Invalid("the label " + key + " can only be set to " + newest);
-  }
-  if (defaults::KeepsData(defaults::DefaultsOf(&stored)) ||
-      !defaults::KeepsData(defaults::DefaultsOf(cluster))) {
-    return Status::Ok();
-  }
-  SWARM_ASSIGN_OR_RETURN(const auto nodes, reader.Find<pb::Node>(By::All()));
-  for (const auto& node : nodes) SWARM_RETURN_IF_ERROR(defaults::CheckManagerKnowsDefaults(*node));
-  return Status::Ok();
 }
 
 // A spec without the label keeps the setting, so that no client ends encryption by accident.
@@ -149,7 +133,8 @@ Status CheckEncryption(const pb::Cluster& stored, const Reader& reader, pb::Clus
   if (!wanted) return Invalid("the label " + std::string(kEncryptLabel) + " must be true or false");
   if (!*wanted || EncryptionSetting(stored.spec()) == true) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto nodes, reader.Find<pb::Node>(By::All()));
-  for (const auto& node : nodes) SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(*node));
+  for (const auto& node : nodes)
+    SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(node->description()));
   return Status::Ok();
 }
 
@@ -179,7 +164,7 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
   const bool timing_kept = KeepLabel(consensus::kTimingLabel, *stored, cluster.get());
   SWARM_RETURN_IF_ERROR(slots::SilenceTimeoutOf(cluster->spec()).status());
   SWARM_RETURN_IF_ERROR(CheckEncryption(*stored, tx, cluster.get()));
-  const Status defaults = KeepDefaults(*stored, tx, cluster.get());
+  KeepMarks(*stored, cluster.get());
   PurgeBlacklist(cluster.get(), backend.Now());
   RotateTokens(backend, request.rotation(), cluster.get());
   SetUnlockKey(backend, request.rotation().manager_unlock_key(), cluster.get());
@@ -189,7 +174,6 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
     return Invalid("the label " + std::string(consensus::kTimingLabel) +
                    " is maintained by the managers: leave it unchanged, or omit it");
   }
-  if (!defaults.ok()) return defaults;
   return changed;
 }
 

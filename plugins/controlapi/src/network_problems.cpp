@@ -168,9 +168,9 @@ void AddUnencryptedTraffic(const std::vector<const pb::Node*>& nodes, const View
     return;
   std::string obstacle;
   for (const pb::Node* node : nodes) {
-    const Status able = network_report::CheckCanEncrypt(*node);
+    const Status able = network_report::CheckCanEncrypt(node->description());
     if (!able.ok() && obstacle.empty())
-      obstacle = ". Before you can encrypt, upgrade or remove node " + plugin_list::NameOf(*node) +
+      obstacle = ". Before you can encrypt, fix or remove node " + plugin_list::NameOf(*node) +
                  ": " + able.message();
   }
   out->problems.push_back(

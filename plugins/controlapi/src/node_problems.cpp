@@ -48,6 +48,7 @@ class NodeReview {
     if (state == pb::NodeStatus::UNKNOWN && Since() < now_ - std::chrono::seconds(10))
       AddNotReporting();
     AddIfUnreachable();
+    AddIfLacksLocalVolumes();
     std::map<std::string, std::string> labels;
     if (node_.id() == facts_.node_id) labels = facts_.own_labels;
     if (state == pb::NodeStatus::READY) {
@@ -132,6 +133,23 @@ class NodeReview {
     problem.since = now_ - silence;
     problem.command = "swarmctl node ls";
     if (!seen_at.empty() && seen_at != old) SuggestCommandOnNode(kRestartSwarmd, problem);
+  }
+
+  // Nodes report the names of their plugins, but not their roles.
+  void AddIfLacksLocalVolumes() {
+    if (node_.spec().desired_role() != pb::MANAGER) return;
+    const auto list = plugin_list::Of(node_);
+    if (!list || list->plugins.contains("local-volumes")) return;
+    Problem& problem =
+        Add(ProblemKey("node", node_.id(), "no-local-volumes"),
+            "is a manager without the plugin local-volumes",
+            "while it leads, tasks do not wait for their data, and may start with empty volumes on "
+            "other nodes. Add {use: local-volumes} to plugins.components in its swarmd.yaml, and "
+            "restart its swarmd",
+            "no longer lets tasks leave their data");
+    problem.urgent = false;
+    if (node_.id() != facts_.node_id) problem.severity = Severity::kWarning;
+    SuggestCommandOnNode(kRestartSwarmd, problem);
   }
 
   // Adds a problem for an engine label that reports a fault. The label's name is sanitized, because

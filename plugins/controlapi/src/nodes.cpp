@@ -9,9 +9,9 @@
 #include "filters.h"
 #include "network_report/encryption.h"
 #include "node_methods.h"
+#include "peers/peers.h"
 #include "registrar.h"
 #include "swarm/external_log.h"
-#include "swarm/placement.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -139,11 +139,8 @@ Status CheckPromotion(const pb::Node& node, const Backend& backend, const Reader
   SWARM_ASSIGN_OR_RETURN(const auto clusters,
                          reader.Find<pb::Cluster>(By::Name(base::kClusterName)));
   if (!clusters.empty() && network_report::EncryptionSetting(clusters.front()->spec()) == true)
-    SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(node.description(), true));
-  // Docker Engines list no executors.
-  const bool engine = node.description().has_engine() &&
-                      node.description().engine().labels().count(std::string(kExecutorsLabel)) == 0;
-  if (engine && HasExternalLog(backend)) {
+    SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(node.description()));
+  if (peers::IsDockerEngine(node.description()) && HasExternalLog(backend)) {
     return Precondition("node " + NameForMessages(node) +
                         " is a Docker Engine, which can be a manager only with raft; this cluster "
                         "keeps its log in a service outside the managers\nhint: leave it a worker, "

@@ -5,8 +5,11 @@
 #include "access/checks.h"
 #include "answer.h"
 #include "jobs/scheduled.h"
+#include "kit/caller.h"
 #include "messages.h"
+#include "peers/previous_release.h"
 #include "planned_writes.h"
+#include "privileges/grant.h"
 #include "registry/login.h"
 #include "reviewed_write.h"
 #include "service/removed_objects.h"
@@ -111,6 +114,21 @@ void DropLoginOfOtherRegistry(const pb::ServiceSpec& stored, pb::ServiceSpec* sp
   spec->mutable_task()->mutable_container()->clear_pull_options();
 }
 
+// Docker's clients replace all labels at a deployment, which would turn a migrated process into a
+// container. A request that keeps the migration's mark has removed the executor on purpose.
+void KeepProcess(const pb::ServiceSpec& stored, const CallContext* caller, pb::ServiceSpec* spec) {
+  if (!stored.annotations().labels().contains(peers::kMigratedExecutorLabel) ||
+      spec->annotations().labels().contains(peers::kMigratedExecutorLabel)) {
+    return;
+  }
+  // A grant's rights were checked without the label, so it must not get a new program out of it.
+  if (caller != nullptr && access::CallerOf(*caller).role != access::Role::kAdmin &&
+      !privileges::IsSameProgram(stored.task(), spec->task())) {
+    return;
+  }
+  peers::KeepMigratedExecutor(stored, spec);
+}
+
 Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
                                  const CallContext* caller, admission::Review& review,
                                  Transaction& tx) {
@@ -124,6 +142,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   } else {
     services::BeginVersion(request.spec(), service.get());
     DropLoginOfOtherRegistry(stored->spec(), service->mutable_spec());
+    KeepProcess(stored->spec(), caller, service->mutable_spec());
   }
   const bool is_restart =
       service->spec().task().force_update() > stored->spec().task().force_update();

@@ -7,7 +7,6 @@
 
 #include "access/checks.h"
 #include "answer.h"
-#include "defaults/defaults.h"
 #include "filters.h"
 #include "jobs/scheduled.h"
 #include "planned_writes.h"
@@ -142,11 +141,9 @@ void RemoveService(Call call, std::shared_ptr<const pb::RemoveServiceRequest> re
 Result<Payload> ListLabels(const Backend& backend, const swarmd::v1::ListLabelsRequest&) {
   using Label = services::LabelList::Label;
   services::LabelList out = services::LabelsWithoutPlugins();
-  out.set_defaults(defaults::DefaultsOf(*backend.store().Read()));
   for (const KnownLabel& known : backend.gatekeepers().labels()) {
     Label* label = out.add_labels();
     label->set_key(known.key);
-    label->set_min_defaults(known.min_defaults);
     if (known.place == LabelPlace::kContainer) label->set_place(Label::CONTAINER);
     if (known.place == LabelPlace::kNode) label->set_place(Label::NODE);
   }

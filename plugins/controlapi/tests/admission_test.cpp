@@ -8,6 +8,7 @@
 #include "api_fixture.h"
 #include "fakes/instance_context.h"
 #include "fakes/remote_call.h"
+#include "peers/previous_release.h"
 #include "secret_driver/drivers.h"
 #include "service/label_warnings.h"
 #include "swarm/admission.h"
@@ -110,6 +111,29 @@ TEST_F(AdmissionTest, AValidationAlsoAsksTheAdmissionPlugins) {
   EXPECT_EQ(validation::StatusOf(answer.refusals(0)), kRefused);
 }
 
+TEST_F(AdmissionTest, AMigratedProcessKeepsItsExecutorIfAClientReplacesAllLabels) {
+  const auto command = [](const std::string& name, const std::string& word) {
+    pb::ServiceSpec spec = ASpec(name);
+    spec.mutable_task()->mutable_container()->add_command(word);
+    return spec;
+  };
+  const auto executor_after = [&](const pb::ServiceSpec& wanted) {
+    pb::ServiceSpec spec = command(wanted.annotations().name(), "old");
+    (*spec.mutable_annotations()->mutable_labels())["swarm.executor"] = "process";
+    (*spec.mutable_annotations()->mutable_labels())[peers::kMigratedExecutorLabel] = "true";
+    const auto labels = Update(Create(spec).value(), wanted).value().spec().annotations().labels();
+    return labels.contains("swarm.executor") ? labels.at("swarm.executor") : "";
+  };
+  EXPECT_EQ(executor_after(command("changed", "new")), "process");
+  pb::ServiceSpec removed = command("removed", "old");
+  (*removed.mutable_annotations()->mutable_labels())[peers::kMigratedExecutorLabel] = "true";
+  EXPECT_EQ(executor_after(removed), "");
+
+  caller_ = std::make_shared<fakes::RemoteCall>();  // no admin
+  EXPECT_EQ(executor_after(command("same", "old")), "process");
+  EXPECT_EQ(executor_after(command("other", "new")), "");
+}
+
 TEST_F(AdmissionTest, ALoginIsDroppedIfTheImageMovesToAnotherRegistry) {
   pb::ServiceSpec spec = WithImage("r.test/app:1");
   pb::ContainerSpec& container = *spec.mutable_task()->mutable_container();
@@ -124,15 +148,13 @@ TEST_F(AdmissionTest, ALoginIsDroppedIfTheImageMovesToAnotherRegistry) {
 }
 
 TEST_F(AdmissionTest, ListsTheLabelsOfPlugins) {
-  const auto plugin = DeclareLabels({{"swarm.rack", LabelPlace::kNode, 3}}).value();
+  const auto plugin = DeclareLabels({{"swarm.rack", LabelPlace::kNode}}).value();
   context_.Provide<KnownLabels>(KnownLabels::kRole, *static_cast<KnownLabels*>(plugin->role()));
   Restart();
   const auto known =
       Call<services::LabelList>(services::kListLabels, swarmd::v1::ListLabelsRequest()).value();
-  EXPECT_EQ(known.defaults(), 1);
   ASSERT_EQ(known.labels_size(), services::LabelsWithoutPlugins().labels_size() + 1);
-  EXPECT_EQ(known.labels().rbegin()->ShortDebugString(),
-            "key: \"swarm.rack\" place: NODE min_defaults: 3");
+  EXPECT_EQ(known.labels().rbegin()->ShortDebugString(), "key: \"swarm.rack\" place: NODE");
 }
 
 TEST_F(AdmissionTest, TheFirstRefusalReachesTheClientAsItIs) {

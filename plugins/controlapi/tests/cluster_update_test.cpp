@@ -6,7 +6,8 @@
 #include "api_fixture.h"
 #include "blacklist.h"
 #include "consensus/timing_label.h"
-#include "defaults/defaults.h"
+#include "peers/peers.h"
+#include "peers/previous_release.h"
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
 
@@ -280,21 +281,7 @@ TEST_F(ClusterUpdateTest, StopWaitsForWhatIsUnderWay) {
   EXPECT_TRUE(stopped);
 }
 
-TEST_F(ClusterUpdateTest, TheVersionCanBeAddedButNeitherChangedNorRemoved) {
-  const auto update = [this](const std::string& version) {
-    auto request = Request();
-    auto& labels = *request.mutable_spec()->mutable_annotations()->mutable_labels();
-    labels.clear();
-    if (!version.empty()) labels["swarm.version"] = version;
-    return Update(request);
-  };
-  EXPECT_TRUE(update("2").ok());
-  EXPECT_TRUE(update("").ok());
-  EXPECT_EQ(update("1").code(), Code::kInvalidArgument);
-  EXPECT_EQ(Stored<pb::Cluster>("cluster")->spec().annotations().labels().at("swarm.version"), "2");
-}
-
-class ClusterDefaultsTest : public ClusterUpdateTest {
+class ClusterLabelsTest : public ClusterUpdateTest {
  protected:
   // As a client that drops all other labels.
   Status SetLabel(const std::string& key, const std::string& value) {
@@ -304,60 +291,66 @@ class ClusterDefaultsTest : public ClusterUpdateTest {
     labels[key] = value;
     return Update(request);
   }
-  void PutNodeOfRelease(const std::string& id, pb::NodeRole role, const std::string& release) {
+  google::protobuf::Map<std::string, std::string> StoredLabels() {
+    return Stored<pb::Cluster>("cluster")->spec().annotations().labels();
+  }
+  static pb::Node NodeWithOverlays(const std::string& id) {
     pb::Node node;
     node.set_id(id);
-    node.mutable_spec()->set_desired_role(role);
-    auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
-    if (!release.empty()) labels["swarm.agent-version"] = release;
-    Put(node);
+    auto* plugin = node.mutable_description()->mutable_engine()->add_plugins();
+    plugin->set_type("Network");
+    plugin->set_name("overlay");
+    return node;
   }
-  int Defaults() { return defaults::DefaultsOf(Stored<pb::Cluster>("cluster").get()); }
 };
 
-TEST_F(ClusterDefaultsTest, TheSwitchIsForGoodAndLeavesProcessesAlone) {
-  PutNodeOfRelease("manager", pb::MANAGER, "0.20.0");
-  PutNodeOfRelease("worker", pb::WORKER, "0.2.0");
-  for (const char* wrong : {"", "2", "4", "3 ", "three"}) {
-    EXPECT_EQ(SetLabel("swarm.defaults", wrong).code(), Code::kInvalidArgument) << wrong;
+TEST_F(ClusterLabelsTest, AClientCannotMarkTheClusterAsMigrated) {
+  pb::Cluster marked = *Stored<pb::Cluster>("cluster");
+  peers::MarkCluster(&marked);
+  auto request = Request();
+  *request.mutable_spec() = marked.spec();
+  EXPECT_TRUE(Update(request).ok());
+  EXPECT_TRUE(StoredLabels().empty());
+}
+
+TEST_F(ClusterLabelsTest, AClientCannotChangeOrRemoveTheMarks) {
+  pb::Cluster marked = *Stored<pb::Cluster>("cluster");
+  peers::MarkCluster(&marked);
+  Write([&](Transaction& tx) { return tx.Update(std::make_shared<pb::Cluster>(marked)); });
+  for (const char* key : {peers::kVersionLabel, peers::kDefaultsLabel, "team"}) {
+    EXPECT_TRUE(SetLabel(key, "1").ok()) << key;
+    EXPECT_TRUE(peers::IsMarked(*Stored<pb::Cluster>("cluster"))) << key;
   }
-  EXPECT_TRUE(SetLabel("swarm.defaults", "3").ok());
-  EXPECT_EQ(SetLabel("swarm.defaults", "2").code(), Code::kInvalidArgument);
-  PutNodeOfRelease("late", pb::MANAGER, "0.2.0");
-  EXPECT_TRUE(SetLabel("team", "shop").ok());
-  EXPECT_EQ(Defaults(), 3);
-  EXPECT_FALSE(defaults::RequiresImages(Stored<pb::Cluster>("cluster").get()));
+  EXPECT_EQ(StoredLabels().at("team"), "1");
 }
 
-TEST_F(ClusterDefaultsTest, AnOldManagerPreventsTheSwitchByEitherLabel) {
-  PutNodeOfRelease("old", pb::MANAGER, "0.2.0");
-  EXPECT_EQ(SetLabel("swarm.defaults", "3").code(), Code::kFailedPrecondition);
-  EXPECT_EQ(SetLabel("swarm.version", "3").code(), Code::kFailedPrecondition);
-  EXPECT_TRUE(SetLabel("swarm.version", "2").ok());
-  EXPECT_EQ(Defaults(), 2);
-}
-
-TEST_F(ClusterDefaultsTest, EncryptionNeedsAbleNodesAndEndsOnlyOnRequest) {
+TEST_F(ClusterLabelsTest, EncryptionNeedsAbleNodesAndEndsOnlyOnRequest) {
   EXPECT_EQ(SetLabel("swarm.encrypt", "yes").code(), Code::kInvalidArgument);
-  PutNodeOfRelease("worker", pb::WORKER, "0.4.0");
-  EXPECT_TRUE(SetLabel("swarm.encrypt", "true").ok()) << "the worker has no overlay networks";
+  pb::Node without_overlays = NodeWithOverlays("plain");
+  without_overlays.mutable_description()->mutable_engine()->clear_plugins();
+  Put(without_overlays);
+  EXPECT_TRUE(SetLabel("swarm.encrypt", "true").ok());
+
+  Put(NodeWithOverlays("engine"));
   pb::UpdateNodeRequest promotion;
-  promotion.set_node_id("worker");
-  *promotion.mutable_node_version() = Stored<pb::Node>("worker")->meta().version();
+  promotion.set_node_id("engine");
+  *promotion.mutable_node_version() = Stored<pb::Node>("engine")->meta().version();
   promotion.mutable_spec()->set_desired_role(pb::MANAGER);
   EXPECT_THAT(Call<pb::UpdateNodeResponse>("UpdateNode", promotion).status().message(),
-              ::testing::HasSubstr("upgrade it to 0.5.0"));
-  PutNodeOfRelease("old", pb::MANAGER, "0.4.0");
+              ::testing::HasSubstr("it is a Docker Engine"));
   EXPECT_TRUE(SetLabel("team", "shop").ok());
-  EXPECT_EQ(Stored<pb::Cluster>("cluster")->spec().annotations().labels().at("swarm.encrypt"),
-            "true");
+  EXPECT_EQ(StoredLabels().at("swarm.encrypt"), "true");
   EXPECT_TRUE(SetLabel("swarm.encrypt", "false").ok());
   EXPECT_EQ(SetLabel("swarm.encrypt", "true").code(), Code::kFailedPrecondition);
 }
 
-TEST_F(ClusterDefaultsTest, ADockerEngineAsManagerPreventsTheSwitch) {
-  PutNodeOfRelease("engine", pb::MANAGER, "");
-  EXPECT_EQ(SetLabel("swarm.defaults", "3").code(), Code::kFailedPrecondition);
+TEST_F(ClusterLabelsTest, AnotherNetworkPluginPreventsEncryption) {
+  pb::Node node = NodeWithOverlays("other");
+  auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+  labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
+  Put(node);
+  EXPECT_THAT(SetLabel("swarm.encrypt", "true").message(),
+              ::testing::HasSubstr("its network plugin is not network-overlay"));
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "constraint/eligibility.h"
 #include "constraint/needs.h"
+#include "peers/peers.h"
 #include "task_wire/field_writer.h"
 
 namespace swarm::dispatcher {
@@ -67,11 +67,9 @@ bool SameForAgent(const Task& a, const Task& b) {
 
 void AssignmentSet::Load(const Reader& reader) {
   const auto node = reader.Get<pb::Node>(node_id_);
-  takes_names_ = node && !defaults::PredatesDefaults(*node);
+  takes_names_ = node && !peers::IsDockerEngine(node->description());
   // The default executor changes only with a restart, and so with a new session.
-  if (node && constraint::IgnoresImages(*node)) {
-    forbids_default_ = defaults::ClusterRequiresImages(reader);
-  }
+  ignores_images_ = node && constraint::IgnoresImages(*node);
   // An unknown index would be a defect of the store; a node without tasks is the safe reading.
   if (auto tasks = reader.FindTasks(By::Node(node_id_)); tasks.ok()) {
     for (const TaskPtr& task : *tasks) OnTask(reader, task);
@@ -208,7 +206,7 @@ bool AssignmentSet::OnTask(const Reader& reader, const TaskPtr& task) {
   if (task->status.state < pb::ASSIGNED) return false;
   // It would run without its image. The orchestrator rejects it, unless it is to stop: then only
   // the agent can end it.
-  if (forbids_default_ && task->desired_state < pb::SHUTDOWN &&
+  if (ignores_images_ && task->desired_state < pb::SHUTDOWN &&
       constraint::AwaitsDefaultExecutor(*task)) {
     return false;
   }

@@ -112,13 +112,13 @@ class AssignmentSet {
   static pb::AssignmentChange ChangeOf(const Key& key, const Item& item);
 
   std::string node_id_;
-  bool forbids_default_ = false;  // the node's default executor ignores images, which it must not
+  bool ignores_images_ = false;  // the node's default executor does
   std::unordered_set<Assigned, HashOfId> tasks_;
   std::map<Key, std::uint32_t> users_;  // of secrets and configs
   std::map<std::string, PublishedVolume, std::less<>> volumes_;
   std::map<Key, Item> changes_;
-  bool takes_names_ = false;              // Docker Engines and earlier releases do not
-  std::map<NameScope, int> name_scopes_;  // with the number of tasks in each
+  bool takes_names_ = false;                               // Docker Engines do not
+  std::map<NameScope, int> name_scopes_;                   // with the number of tasks in each
   std::map<std::string, NameDirectory::List> name_lists_;  // that the node has, by id
   std::uint64_t names_version_ = 0;  // of the directory; 0: the scopes have changed
   std::vector<Wish> wishes_;

@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "conditions/labels.h"
-#include "defaults/defaults.h"
 #include "hub.h"
+#include "peers/peers.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -41,14 +41,6 @@ bool IsHostedEngine(const Reader& store, const std::string& node_id, std::set<st
     if (const auto node = labels.find("node"); node != labels.end()) known->insert(node->second);
   }
   return known->contains(node_id);
-}
-
-// Returns false for Docker Engines and the agents of earlier releases, which would keep their tasks
-// running after a refusal.
-bool UnderstandsRefusal(const pb::SessionRequest& request) {
-  pb::Node node;
-  *node.mutable_description() = request.description();
-  return request.description().has_engine() && !defaults::PredatesDefaults(node);
 }
 
 // Returns the addresses OLD and NEW of kReplaceMachineLabel. Both are empty without the label.
@@ -89,7 +81,8 @@ bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
   // tries the same, both agents are alive, so one of them is a clone.
   const bool suspect =
       record->WasDisplaced(request.session_id()) ? record->retaken : address != served;
-  if (!suspect || record->sessions.empty() || !UnderstandsRefusal(request) ||
+  // A Docker Engine would keep its tasks running after a refusal.
+  if (!suspect || record->sessions.empty() || !peers::RunsSwarmd(request.description()) ||
       IsHostedEngine(*parts_.store.Read(), node.id(), &hosted_engines_)) {
     return false;
   }
@@ -118,7 +111,6 @@ void Hub::RefuseClone(const pb::Node& node, ServerStream& stream) {
   const char* cure = node.role() == pb::MANAGER
                          ? "switch the refused machine off, then restart swarmd on the other one"
                          : "run `swarmctl leave` and `swarmctl join` on the refused machine";
-  // Agents of older releases recognise the beginning of this text.
   const std::string message = absl::StrCat(
       "two machines have the identity of this node: ", served, " is served and ", refused,
       " is refused. To keep it that way, ", cure,

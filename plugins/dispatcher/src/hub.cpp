@@ -8,7 +8,6 @@
 
 #include "base/cluster_name.h"
 #include "base/host_port.h"
-#include "defaults/defaults.h"
 #include "network_report/encryption.h"
 #include "service/size.h"
 #include "slots/standbys.h"
@@ -140,9 +139,6 @@ void Hub::ReadCluster(const pb::Cluster& cluster) {
   common.set_rootca(cluster.root_ca().ca_cert());
   *common.mutable_network_bootstrap_keys() = cluster.network_bootstrap_keys();
   PublishCommon(std::move(common));
-  const int defaults = defaults::DefaultsOf(&cluster);
-  names_.SetEnabled(defaults::FollowsCompose(defaults));
-  if (std::exchange(defaults_, defaults) != defaults) WakeSessions();
   const auto encrypts = network_report::EncryptionSetting(cluster.spec());
   if (std::exchange(encrypts_, encrypts) != encrypts) WakeSessions();
 }
@@ -185,8 +181,7 @@ void Hub::PollManagers() {
   poll_ = parts_.loop.After(parts_.options.manager_poll, [this, due] {
     CheckForStall(due);
     MarkSilentMachinesDown();
-    if (given_up_.Update(*parts_.store.Read()) && slots::IsSilenceReversible(defaults_))
-      WakeSessions();
+    if (given_up_.Update(*parts_.store.Read())) WakeSessions();
     PollManagers();
   });
 }

@@ -189,7 +189,6 @@ class Hub : public std::enable_shared_from_this<Hub> {
   std::unique_ptr<Timer> return_timer_;
   SteadyTime next_count_;      // of silent nodes
   pb::SessionMessage common_;  // what every session is told alike
-  int defaults_ = 1;           // the cluster's; each session is told with its node
   Duration period_{};
   Duration silence_timeout_{};  // the cluster's; zero if it has none
   GivenUpNodes given_up_;

@@ -24,12 +24,6 @@ std::string StackOf(const pb::Annotations& service) {
   return found == service.labels().end() ? "" : found->second;
 }
 
-void NameDirectory::SetEnabled(bool enabled) {
-  if (std::exchange(enabled_, enabled) == enabled) return;
-  ++version_;
-  for (const auto& [id, network] : networks_) changed_.insert(id);
-}
-
 void NameDirectory::Set(const pb::Service& service) {
   const pb::Annotations& annotations = service.spec().annotations();
   Entries entries;
@@ -64,14 +58,13 @@ void NameDirectory::Put(const NameScope& scope, const std::string& service_id,
   if (entry.empty()) stack.entries.erase(service_id);
   if (stack.entries.empty()) network.stacks.erase(scope.second);
   if (network.stacks.empty()) networks_.erase(scope.first);
-  if (!enabled_) return;
   ++version_;
   changed_.insert(scope.first);
 }
 
 NameDirectory::List NameDirectory::Find(const NameScope& scope) {
   const auto found = networks_.find(scope.first);
-  if (!enabled_ || found == networks_.end()) return nullptr;
+  if (found == networks_.end()) return nullptr;
   Network& network = found->second;
   const bool whole = network.bytes <= kLongestNameList;
   const auto own = network.stacks.find(scope.second);

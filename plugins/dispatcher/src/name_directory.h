@@ -28,8 +28,6 @@ class NameDirectory {
  public:
   using List = std::shared_ptr<const pb::Config>;
 
-  // While it is disabled, Find returns no lists.
-  void SetEnabled(bool enabled);
   void Set(const pb::Service& service);
   void Remove(const std::string& service_id) { Replace(service_id, {}); }
 
@@ -59,7 +57,6 @@ class NameDirectory {
   // An empty entry is removed.
   void Put(const NameScope& scope, const std::string& service_id, const std::string& entry);
 
-  bool enabled_ = false;
   std::uint64_t version_ = 1;
   std::unordered_map<std::string, Entries> services_;
   std::unordered_map<std::string, Network> networks_;

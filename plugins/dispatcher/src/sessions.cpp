@@ -3,9 +3,9 @@
 
 #include "backup/restore_record.h"
 #include "base/host_port.h"
-#include "defaults/defaults.h"
 #include "hub.h"
 #include "network_report/encryption.h"
+#include "peers/previous_release.h"
 #include "reasons/node_shutdown.h"
 #include "reasons/reasons.h"
 #include "slots/standbys.h"
@@ -126,7 +126,7 @@ Status Hub::CheckEncrypts(const std::string& node_id, const pb::SessionRequest& 
   if (!node) return Status::Ok();
   const auto description = std::make_shared<const pb::NodeDescription>(
       request.has_description() ? request.description() : node->description());
-  const Status able = network_report::CheckCanEncrypt(*description, node->role() == pb::MANAGER);
+  const Status able = network_report::CheckCanEncrypt(*description);
   if (able.ok()) return able;
   const std::string why = "the cluster encrypts all traffic between nodes, and " + able.message();
   // A node with a record becomes down like any node that sends no heartbeats.
@@ -234,9 +234,9 @@ Payload Hub::SessionMessage(const NodeRecord& record) const {
   message.set_session_id(record.session_id);
   if (record.node) {
     *message.mutable_node() = *record.node;
-    defaults::SetDefaults(defaults_, message.mutable_node());
+    peers::MarkNodeCopy(message.mutable_node());
     network_report::SetEncryptionSetting(encrypts_, message.mutable_node());
-    if (!given_up_.label().empty() && slots::IsSilenceReversible(defaults_)) {
+    if (!given_up_.label().empty()) {
       auto& engine = *message.mutable_node()->mutable_description()->mutable_engine();
       (*engine.mutable_labels())[slots::kGivenUpLabel] = given_up_.label();
     }
@@ -372,7 +372,7 @@ void Hub::ReportDown(const std::string& node_id, std::string_view message, bool 
   report.message = message;
   if (mass_lost_.contains(node_id)) {
     report.message += reasons::kMassLossSuffix;
-  } else if (is_silent && slots::IsSilenceReversible(defaults_)) {
+  } else if (is_silent) {
     report.message += reasons::kSilenceSuffix;
   }
   writes_->ReportNode(node_id, std::move(report));

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/host_port.h"
-#include "defaults/defaults.h"
 #include "hub.h"
 
 namespace swarm::dispatcher {
@@ -19,7 +18,7 @@ void Hub::WatchMachines() {
 }
 
 void Hub::OnSilentMachine(const attachment::SilentMachine& machine) {
-  if (stopped_ || !machine.confirmed || !defaults::ReplacesDeadMachinesEarly(defaults_)) return;
+  if (stopped_ || !machine.confirmed) return;
   for (const auto& [id, record] : nodes_) {
     if (base::HostOf(record->node->status().addr()) != machine.address) continue;
     if (machine.answers_again) {

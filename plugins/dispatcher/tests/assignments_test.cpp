@@ -55,10 +55,6 @@ TEST_F(AssignmentsTest, ReportsGatherWhileAWriteIsUnderWay) {
 }
 
 TEST_F(AssignmentsTest, ANodeThatCameBackWithProcessesGetsNoNewTaskForAContainer) {
-  pb::Cluster cluster;
-  cluster.set_id("cluster");
-  (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.version"] = "2";
-  rig.Put(cluster);
   PutTask("on-its-way", pb::ASSIGNED, SpecWith({}));
   PutTask("runs", pb::RUNNING, SpecWith({}));
   rig.Edit<pb::Node>("n1", [](pb::Node& node) {

@@ -69,9 +69,7 @@ TEST_F(EncryptionSettingTest, ANodeThatEncryptsIsToldIfTheClusterHasNoSetting) {
 TEST_F(EncryptionSettingTest, ANodeThatCannotEncryptGetsNoKeysAndIsDownWithTheReason) {
   Set("true");
   const std::map<std::string, std::map<std::string, std::string>> by_reason = {
-      {"Engine", {}},
-      {"0.4.0", {{"swarm.agent-version", "0.4.0"}}},
-      {"no-ESP", {{"swarm.network.encryption", "no-ESP"}}}};
+      {"Engine", {}}, {"no-ESP", {{"swarm.network.encryption", "no-ESP"}}}};
   for (const auto& [reason, labels] : by_reason) {
     const std::string id = "n" + std::to_string(reason.size()) + reason.back();
     const auto session = Join(id, labels);
@@ -82,7 +80,7 @@ TEST_F(EncryptionSettingTest, ANodeThatCannotEncryptGetsNoKeysAndIsDownWithTheRe
     EXPECT_EQ(rig_.NodeStatus(id).state(), pb::NodeStatus::DOWN);
     EXPECT_EQ(rig_.NodeStatus(id).message(), refusal);
   }
-  EXPECT_EQ(SettingSentTo(*Join("plain", {{"swarm.agent-version", "0.4.0"}}, false)), true);
+  EXPECT_EQ(SettingSentTo(*Join("plain", {}, false)), true);
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 
 #include "backup/restore_record.h"
 #include "conditions/labels.h"
-#include "defaults/defaults.h"
+#include "peers/peers.h"
 #include "reasons/clones.h"
 #include "reasons/node_shutdown.h"
 #include "rig.h"
@@ -23,7 +23,7 @@ class MachinesTest : public testing::Test {
     pb::SessionRequest request;
     request.set_session_id(std::string(previous_id));
     auto& labels = *request.mutable_description()->mutable_engine()->mutable_labels();
-    labels[std::string(defaults::kAgentVersionLabel)] = release;
+    if (runs_swarmd) labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
     if (shuts_down) labels[std::string(reasons::kShuttingDownLabel)] = "true";
     return rig.Open<pb::SessionMessage>("n1", "Session", request);
   }
@@ -52,7 +52,7 @@ class MachinesTest : public testing::Test {
   }
 
   Rig rig{Rig::Texts{{"rate_limit_attempts", "0"}}};
-  std::string release = "0.3.0";
+  bool runs_swarmd = true;
   Stream original;
 };
 
@@ -70,8 +70,8 @@ TEST_F(MachinesTest, OfTwoMachinesBehindOneAddressTheFirstIsServed) {
   EXPECT_FALSE(ShowsClone());
 }
 
-TEST_F(MachinesTest, AgentsOfEarlierReleasesAreNotTakenForClones) {
-  release = "0.2.0";
+TEST_F(MachinesTest, DockerEnginesAreNotTakenForClones) {
+  runs_swarmd = false;
   EXPECT_FALSE(Compete()->messages.empty());
 }
 

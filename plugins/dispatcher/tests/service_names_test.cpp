@@ -1,7 +1,6 @@
 // Tests which node gets the DNS names of which services. The names are sent as configs.
 #include "attachment/service_names.h"
 
-#include "defaults/defaults.h"
 #include "rig.h"
 
 namespace swarm::dispatcher {
@@ -11,11 +10,6 @@ class ServiceNamesTest : public conformance::AssignmentsFixture {
  protected:
   ServiceNamesTest() : AssignmentsFixture(CalmDispatcher({})) {}
 
-  void UseDefaults3() {
-    pb::Cluster cluster = DefaultCluster();
-    defaults::SetInitialDefaults(3, &cluster);
-    rig.Put(cluster);
-  }
   static pb::Annotations InStack(const std::string& name) {
     pb::Annotations out;
     out.set_name(name);
@@ -52,7 +46,6 @@ class ServiceNamesTest : public conformance::AssignmentsFixture {
 };
 
 TEST_F(ServiceNamesTest, NamesPrecedeTheTaskAndCoverOnlyItsNetworks) {
-  UseDefaults3();
   PutService("shop_db", "back");
   AssignTask();
   const pb::Config& first = stream->messages.at(0)->changes(0).assignment().config();
@@ -71,7 +64,6 @@ TEST_F(ServiceNamesTest, NamesPrecedeTheTaskAndCoverOnlyItsNetworks) {
 }
 
 TEST_F(ServiceNamesTest, OnALargeNetworkANodeGetsOnlyTheNamesOfItsStacks) {
-  UseDefaults3();
   PutService("shop_db", "back");
   PutService("blog_large", "back", 5000);
   AssignTask();
@@ -84,7 +76,6 @@ TEST_F(ServiceNamesTest, OnALargeNetworkANodeGetsOnlyTheNamesOfItsStacks) {
 }
 
 TEST_F(ServiceNamesTest, AStackWithTooManyNamesHasNoList) {
-  UseDefaults3();
   PutService("shop_large", "back", 5000);
   AssignTask();
   PutService("shop_db", "back");
@@ -93,16 +84,7 @@ TEST_F(ServiceNamesTest, AStackWithTooManyNamesHasNoList) {
   EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/"}));
 }
 
-TEST_F(ServiceNamesTest, NamesAreSentOnlyFromDefaults3On) {
-  PutService("shop_db", "back");
-  AssignTask();
-  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+task:t"}));
-  UseDefaults3();
-  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/"}));
-}
-
 TEST_F(ServiceNamesTest, ADockerEngineGetsNoNames) {
-  UseDefaults3();
   rig.Edit<pb::Node>("n1", [](auto& node) { node.mutable_description()->mutable_engine(); });
   PutService("shop_db", "back");
   AssignTask();

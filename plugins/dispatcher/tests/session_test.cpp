@@ -1,5 +1,4 @@
 // What sessions do beyond the conformance suite.
-#include "defaults/defaults.h"
 #include "rig.h"
 
 namespace swarm::dispatcher {
@@ -31,24 +30,14 @@ TEST(SessionTest, ANodeMayBeSilentForLongerWhileItIsBeingDemoted) {
   EXPECT_EQ(rig.NodeStatus("back").state(), pb::NodeStatus::DOWN);
 }
 
-TEST(SessionTest, ANodeHearsOfTheClustersDefaultsAtOnceAndNoLabelSetsThem) {
+TEST(SessionTest, OnlyTheAgentsCopyOfANodeHasTheLabelForThePreviousRelease) {
   Rig rig;
-  rig.Put(DefaultCluster());
   rig.Start();
   rig.Connect("n1");
-  rig.Edit<pb::Node>("n1", [](pb::Node& node) {
-    (*node.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.defaults"] = "3";
-    defaults::SetDefaults(3, &node);
-  });
-  const auto told = [&rig](const std::string& id) {
-    return defaults::DefaultsOf(rig.sessions[id]->messages.back()->node());
-  };
-  EXPECT_EQ(told("n1"), 1);
-  rig.Edit<pb::Cluster>("cluster", [](auto& c) { defaults::SetInitialDefaults(3, &c); });
-  EXPECT_EQ(told("n1"), 3);
-  rig.Connect("n2");
-  EXPECT_EQ(told("n2"), 3);
-  rig.Edit<pb::Node>("n2", [](pb::Node& stored) { EXPECT_EQ(defaults::DefaultsOf(stored), 1); });
+  const pb::Node& copy = rig.sessions["n1"]->messages.back()->node();
+  EXPECT_EQ(copy.description().engine().labels().at("swarm.defaults"), "3");
+  const auto stored = rig.Stored<pb::Node>("n1");
+  EXPECT_FALSE(stored->description().engine().labels().contains("swarm.defaults"));
 }
 
 TEST(SessionTest, ClusterSettingRulesThePeriodAndShortOnesAreRaised) {

@@ -9,7 +9,6 @@
 #include <string>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "rig.h"
 #include "silent_networks.h"
 #include "slots/standbys.h"
@@ -30,8 +29,7 @@ class SilentMachinesTest : public testing::Test {
     };
     return plugin;
   }
-  void Start(int defaults = 3) {
-    defaults::SetInitialDefaults(defaults, &cluster_);
+  void Start() {
     rig_.Put(cluster_);
     rig_.Start();
     for (const std::string id : {"1", "2", "3", "4"}) Connect(id);
@@ -96,13 +94,6 @@ TEST_F(SilentMachinesTest, ANewLeaderWaitsAtLeastOneHeartbeatPeriod) {
   EXPECT_FALSE(IsDown("1"));
   rig_.sim.RunFor(2s);
   EXPECT_TRUE(IsDown("1"));
-}
-
-TEST_F(SilentMachinesTest, EarlierDefaultsWaitForThreeHeartbeatPeriods) {
-  Start(2);
-  Report("1");
-  RunWithHeartbeatsOf({"2", "3", "4"}, 13);
-  EXPECT_FALSE(IsDown("1"));
 }
 
 TEST_F(SilentMachinesTest, AReportIsIgnoredIfUnconfirmedOrFollowedByAHeartbeat) {

@@ -9,7 +9,6 @@
 #include <system_error>
 
 #include "socket_mounts.h"
-#include "swarm/config_version.h"
 #include "swarm/gateway.h"
 
 namespace swarm::dockerapi {
@@ -69,19 +68,16 @@ Result<std::unique_ptr<LocalSocket>> LocalSocket::Create(InstanceContext& contex
   RenewSocketMounts(path, context.logger());
 
   const Settings& settings = context.settings();
-  const bool version2 = ConfigVersionOf(context) >= 2;
-  // Tasks that mount Docker's socket can be given this socket instead. On a node with an engine
-  // they lose nothing by that, because this socket forwards their requests to the engine.
+  // Tasks that mount Docker's socket get this socket instead. On a node with an engine they lose
+  // nothing by that, because this socket forwards their requests to the engine.
+  if (settings.GetString("task_socket") != "never") {
+    out->paths_for_tasks_.full = path;
+    out->OpenViewerSocket(*gateway, context.logger());
+  }
+  // Make no link if `engine` is set: it may name the link, and this node would then call itself.
   const std::string& engine = settings.GetString("engine");
   const bool has_engine = !engine.empty() && engine != "auto";
-  const std::string& for_tasks = settings.GetString("task_socket");
-  if (for_tasks == "always" || (for_tasks == "auto" && (version2 || has_engine))) {
-    out->paths_for_tasks_.full = path;
-  }
-  if (for_tasks != "never") out->OpenViewerSocket(*gateway, context.logger());
-  // Make no link if `engine` is set: it may name the link, and this node would then call itself.
-  UpdateStandardLink(path, version2 && !has_engine && settings.GetBool("link_docker_sock"),
-                     context.logger());
+  UpdateStandardLink(path, !has_engine && settings.GetBool("link_docker_sock"), context.logger());
   return out;
 }
 

@@ -19,14 +19,13 @@ inline constexpr SettingDescriptor kTaskSocketSetting = {
     SettingType::kChoice,
     "auto",
     "Whether containers of tasks that mount /var/run/docker.sock get this API in place of the "
-    "engine's. auto: with version 2 or 3, or if `engine` is set. Tasks that ask for a viewer's "
-    "socket get it unless this is never.",
+    "engine's, and whether tasks can get a viewer's socket. auto means always.",
     0,
     0,
     "auto,always,never"};
 inline constexpr SettingDescriptor kLinkDockerSockSetting = {
     "link_docker_sock", SettingType::kBool, "true",
-    "With version 2 or 3, make /run/docker.sock a link to this API's socket, if that socket is in "
+    "Make /run/docker.sock a link to this API's socket, if that socket is in "
     "/run and the machine has no Docker Engine."};
 
 class LocalSocket final : public Provides<privileges::DockerSocket> {

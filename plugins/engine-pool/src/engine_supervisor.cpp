@@ -198,6 +198,7 @@ GuestOptions EngineSupervisor::WorkerOptions() const {
       {"join", {{"address", "the-cluster:1"}, {"token", admission_.token}}},
       {"plugins",
        {{"executor", nlohmann::json::array({docker})},
+        {"network", {{"use", "none"}}},
         {"control", nlohmann::json::array()},
         {"components", nlohmann::json::array()}}}};
   GuestOptions options;

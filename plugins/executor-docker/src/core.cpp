@@ -87,7 +87,7 @@ Result<RunningContainer> Core::Running(const Handle& handle, RunState state) {
 
 void Core::Add(const HandlePtr& handle) {
   handles_.emplace(handle->task_id, handle);
-  volumes_->NoteMounts(*handle->task);
+  volumes_->NoteMounts(handle->task);
   handle->ended = IsTerminal(handle->task->status().state());
   if (handle->ended) CompareSoon();
 }
@@ -174,6 +174,7 @@ Async<Look> Core::Inspect(Handle& handle) {
   look.view = *std::move(view);
   unmarked_networks_.insert(look.view->unmarked_networks.begin(),
                             look.view->unmarked_networks.end());
+  volumes_->NoteContainer(handle.task, look.view->volumes);
   Record(handle, &*look.view);
   co_return look;
 }

@@ -166,7 +166,7 @@ class Core : public std::enable_shared_from_this<Core> {
   Async<StepResult> SendStop(std::string container, std::chrono::seconds grace);
   // Somebody has started the container of a task that has ended.
   void StopAgain(Handle& handle, const std::string& container);
-  Async<StepResult> SendRemove(std::string container);
+  Async<StepResult> SendRemove(std::string container, MountedVolumes mounted);
 
   // networks.cpp: networks that the engine has.
   std::vector<TaskNetwork> EngineNetworksOf(const pb::Task& task) const;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "access.h"
@@ -34,14 +35,52 @@ void CopyTexts(const nlohmann::json& object, google::protobuf::Map<std::string, 
   for (const auto& [key, value] : object.items()) (*out)[key] = Text(value);
 }
 
-engine::Request CreationOfVolume(const NodeVolume& volume) {
+// Returns the anonymous volume that a pointer names, or "" if the volume is no pointer.
+std::string StoredIn(const nlohmann::json& described) {
+  const std::string name = Text(At(At(described, "Labels"), kLabelStoredIn));
+  return IsAnonymousVolume(name) ? name : "";
+}
+
+engine::Request CreationOfVolume(const NodeVolume& volume, const std::string& stored_in = "") {
   const std::map<std::string, std::string> options(volume.options().begin(),
                                                    volume.options().end());
+  auto labels = volumes::LabelsWithSlot(volume);
+  labels.erase(kLabelStoredIn);
+  if (!stored_in.empty()) labels[kLabelStoredIn] = stored_in;
   return engine::Request::PostJson("/volumes/create",
                                    {{"Name", volume.name()},
                                     {"Driver", volume.driver().empty() ? "local" : volume.driver()},
                                     {"DriverOpts", options},
-                                    {"Labels", volumes::LabelsWithSlot(volume)}});
+                                    {"Labels", labels}});
+}
+
+// Returns the slot's volume that a new container of the task would have at `target`, if any.
+std::optional<NodeVolume> SlotVolumeAt(const pb::Task& task, const std::string& target) {
+  if (!target.starts_with('/')) return std::nullopt;
+  pb::ContainerSpec spec = task.spec().container();
+  volumes::AddImageVolumes({target}, &spec);
+  for (const pb::Mount& mount : spec.mounts()) {
+    if (volumes::CleanPath(mount.target()) == volumes::CleanPath(target) &&
+        mount.source().empty() && volumes::IsPlainVolume(mount))
+      return volumes::VolumeOf(volumes::WithSlotSource(task, mount));
+  }
+  return std::nullopt;
+}
+
+// Returns the slot's volumes in whose place the task's container mounts anonymous volumes, by the
+// names of the latter.
+std::map<std::string, NodeVolume> AnonymousSlotVolumes(const pb::Task& task,
+                                                       const MountedVolumes& mounted) {
+  std::map<std::string, NodeVolume> out;
+  for (const auto& [name, target] : mounted) {
+    if (!IsAnonymousVolume(name) || !volumes::HasSlotVolumes(task)) continue;
+    if (auto volume = SlotVolumeAt(task, target)) out[name] = *std::move(volume);
+  }
+  return out;
+}
+
+bool IsAdopted(const std::map<std::string, std::string>& pointers, const std::string& name) {
+  return std::ranges::contains(std::views::values(pointers), name);
 }
 
 engine::Request ContainersWithVolume(const std::string& name) {
@@ -113,7 +152,8 @@ void EngineVolumes::NameWriters(const std::vector<std::string>& paths,
   link_.scope().Spawn(AskWriters(paths, std::move(probes)), std::move(done));
 }
 
-NodeVolume EngineVolumes::Parse(const nlohmann::json& described) const {
+NodeVolume EngineVolumes::Parse(const nlohmann::json& described,
+                                const nlohmann::json& stored) const {
   NodeVolume volume;
   volume.set_name(Text(At(described, "Name")));
   if (const std::string driver = Text(At(described, "Driver")); driver != "local") {
@@ -121,9 +161,10 @@ NodeVolume EngineVolumes::Parse(const nlohmann::json& described) const {
   }
   CopyTexts(At(described, "Options"), volume.mutable_options());
   CopyTexts(At(described, "Labels"), volume.mutable_labels());
+  volume.mutable_labels()->erase(kLabelStoredIn);
   volumes::TakeSlotFromLabels(&volume);
   if (local_ && volume.driver().empty()) {
-    const std::string files = Text(At(described, "Mountpoint"));
+    const std::string files = Text(At(stored, "Mountpoint"));
     volume.set_path(volume.options().contains("device") ? volumes::BoundFolder(volume) : files);
     // The engine's CreatedAt changes with each write, so use the birth time of the parent folder.
     // That folder is always local: a network share is mounted only below it.
@@ -146,10 +187,107 @@ bool EngineVolumes::IsOwn(const nlohmann::json& container) const {
   return Text(At(At(container, "Labels"), std::string(kLabelNodeId).c_str())) == node_id_;
 }
 
-void EngineVolumes::NoteMounts(const pb::Task& task) {
-  for (const pb::Mount& mount : task.spec().container().mounts()) {
+void EngineVolumes::NoteMounts(const std::shared_ptr<const pb::Task>& task) {
+  for (const pb::Mount& mount : task->spec().container().mounts()) {
     if (IsAnonymousVolume(mount.source())) mounted_anonymous_volumes_.insert(mount.source());
   }
+  if (volumes::AdoptsSlotVolumes(*task)) holders_[task->id()] = task;
+}
+
+void EngineVolumes::NoteContainer(const std::shared_ptr<const pb::Task>& task,
+                                  const MountedVolumes& mounted) {
+  if (!AnonymousSlotVolumes(*task, mounted).empty()) holders_[task->id()] = task;
+}
+
+// Can be repeated, also while an earlier call is under way.
+Async<Status> EngineVolumes::Adopt(Pointers* pointers) {
+  const auto holders = holders_;
+  engine::Request request =
+      engine::Request::Get("/containers/json").Query("all", "1").Within(kVolumeListTimeout);
+  const auto body = co_await AskJson(std::move(request));
+  if (!body.ok()) co_return body.status();
+  const auto containers = ParseContainerList(*body);
+  if (!containers.ok()) co_return containers.status();
+  for (const auto& [id, task] : holders) {
+    const auto container = std::ranges::find(*containers, id, &ContainerRow::task_id);
+    std::map<std::string, NodeVolume> wanted;
+    if (container != containers->end()) wanted = AnonymousSlotVolumes(*task, container->volumes);
+    if (wanted.empty()) holders_.erase(id);
+    for (auto& [name, volume] : wanted) {
+      if (IsAdopted(*pointers, name)) continue;
+      Result<bool> points = co_await CreatePointer(volume, name);
+      if (points.ok() && !*points) {
+        volume = volumes::SpareVolume(volume, id);
+        points = co_await CreatePointer(volume, name);
+      }
+      if (!points.ok())
+        co_return points.status().WithContext("cannot keep volume " + volume.name());
+      (*pointers)[volume.name()] = name;
+    }
+  }
+  co_return Status::Ok();
+}
+
+Async<Result<bool>> EngineVolumes::CreatePointer(NodeVolume volume, std::string anonymous) {
+  engine::Request request = CreationOfVolume(volume, anonymous);
+  const auto created = co_await AskJson(std::move(request));
+  if (!created.ok()) co_return created.status();
+  co_return StoredIn(*created) == anonymous;
+}
+
+Async<Result<EngineVolumes::Pointers>> EngineVolumes::AskPointers() {
+  engine::Request request = engine::Request::Get("/volumes").Within(kVolumeListTimeout);
+  request.query.emplace_back("filters", engine::Filters({{"label", {kLabelStoredIn}}}));
+  const auto body = co_await AskJson(std::move(request));
+  if (!body.ok()) co_return body.status();
+  Pointers pointers;
+  for (const nlohmann::json& described : At(*body, "Volumes")) {
+    if (std::string stored = StoredIn(described); !stored.empty())
+      pointers[Text(At(described, "Name"))] = std::move(stored);
+  }
+  if (holders_.empty()) co_return pointers;
+  const Status adopted = co_await Adopt(&pointers);
+  if (!adopted.ok()) co_return adopted;
+  co_return pointers;
+}
+
+Async<Result<std::string>> EngineVolumes::AskStoredName(std::string name) {
+  if (!volumes::MayNameSlotVolume(name)) co_return name;
+  const auto pointers = co_await AskPointers();
+  if (!pointers.ok()) co_return pointers.status();
+  co_return pointers->contains(name) ? pointers->at(name) : name;
+}
+
+Async<Status> EngineVolumes::FollowPointers(pb::ContainerSpec* spec) {
+  const auto may_be_involved = [](const pb::Mount& mount) {
+    return mount.type() == pb::Mount::VOLUME &&
+           (volumes::MayNameSlotVolume(mount.source()) || IsAnonymousVolume(mount.source()));
+  };
+  if (std::ranges::none_of(spec->mounts(), may_be_involved)) co_return Status::Ok();
+  const auto pointers = co_await AskPointers();
+  if (!pointers.ok()) co_return pointers.status();
+  for (pb::Mount& mount : *spec->mutable_mounts()) {
+    if (!may_be_involved(mount)) continue;
+    // The checks of owners and writers know only the pointer's name.
+    if (IsAdopted(*pointers, mount.source())) {
+      co_return Status(Code::kFailedPrecondition,
+                       "volume " + mount.source() +
+                           " has the files of another volume; mount a volume that `swarmctl volume "
+                           "ls` shows");
+    }
+    if (const auto found = pointers->find(mount.source()); found != pointers->end())
+      mount.set_source(found->second);
+  }
+  co_return Status::Ok();
+}
+
+Async<Result<bool>> EngineVolumes::HasAdoptedVolume(MountedVolumes mounted) {
+  if (std::ranges::none_of(std::views::keys(mounted), &IsAnonymousVolume)) co_return false;
+  const auto pointers = co_await AskPointers();
+  if (!pointers.ok()) co_return pointers.status();
+  co_return std::ranges::any_of(std::views::keys(mounted), [&pointers](const std::string& name) {
+    return IsAdopted(*pointers, name);
+  });
 }
 
 bool EngineVolumes::NoteIgnoredOptions(const nlohmann::json& body, const engine::Reply& reply) {
@@ -167,6 +305,8 @@ Async<Result<nlohmann::json>> EngineVolumes::AskJson(engine::Request request) {
 }
 
 Async<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
+  // A volume that cannot be adopted yet must not hide the others.
+  if (!holders_.empty()) (void)co_await AskPointers();
   engine::Request request = engine::Request::Get("/volumes").Within(kVolumeListTimeout);
   const auto body = co_await AskJson(std::move(request));
   if (!body.ok()) co_return body.status();
@@ -175,14 +315,21 @@ Async<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
       if (place.ok()) Sweep(place->parent);
     });
   }
+  std::map<std::string, const nlohmann::json*> all;
+  for (const nlohmann::json& described : At(*body, "Volumes"))
+    all[Text(At(described, "Name"))] = &described;
   std::vector<NodeVolume> out;
-  for (const nlohmann::json& described : At(*body, "Volumes")) {
-    const std::string name = Text(At(described, "Name"));
+  std::map<std::string, std::string> stored_names;
+  for (const auto& [name, described] : all) {
     // A restarted engine lists the temporary folder of an import as a volume.
     if (name.empty() || name.starts_with('.') ||
         (IsAnonymousVolume(name) && !mounted_anonymous_volumes_.contains(name)))
       continue;
-    if (At(described, "ClusterVolume").is_null()) out.push_back(Parse(described));
+    const std::string stored_in = StoredIn(*described);
+    const auto stored = all.find(stored_in.empty() ? name : stored_in);
+    if (stored == all.end() || !At(*described, "ClusterVolume").is_null()) continue;
+    stored_names[name] = stored->first;
+    out.push_back(Parse(*described, *stored->second));
   }
   paths_.clear();
   for (const NodeVolume& volume : out) paths_[volume.name()] = volume.path();
@@ -197,18 +344,31 @@ Async<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
     for (const nlohmann::json& mount : At(container, "Mounts"))
       used.insert(Text(At(mount, "Name")));
   }
-  for (NodeVolume& volume : out) volume.set_in_use(used.contains(volume.name()));
+  for (NodeVolume& volume : out) volume.set_in_use(used.contains(stored_names[volume.name()]));
   co_return out;
 }
 
 Async<Result<NodeVolume>> EngineVolumes::AskVolume(std::string name) {
+  if (!holders_.empty() && volumes::MayNameSlotVolume(name)) (void)co_await AskPointers();
   engine::Request request = engine::Request::Get("/volumes/" + engine::Escape(name));
   const auto body = co_await AskJson(std::move(request));
   if (!body.ok()) co_return body.status();
-  NodeVolume volume = Parse(*body);
   // Podman also matches a prefix of the name.
-  if (volume.name() != name) co_return NoSuchVolume(name);
-  const auto users = co_await AskUsers(name);
+  if (Text(At(*body, "Name")) != name) co_return NoSuchVolume(name);
+  Result<nlohmann::json> stored = *body;
+  if (const std::string stored_in = StoredIn(*body); !stored_in.empty()) {
+    request = engine::Request::Get("/volumes/" + stored_in);
+    stored = co_await AskJson(std::move(request));
+  }
+  if (stored.status().code() == Code::kNotFound) {
+    // Somebody has removed the files. Their pointer would keep the volume from being created again.
+    request = engine::Request::Delete("/volumes/" + engine::Escape(name));
+    const engine::Reply removed = co_await link_.Ask(std::move(request));
+    co_return removed.ok() ? NoSuchVolume(name) : AccessFailure(removed);
+  }
+  if (!stored.ok()) co_return stored.status();
+  NodeVolume volume = Parse(*body, *stored);
+  const auto users = co_await AskUsers(Text(At(*stored, "Name")));
   if (!users.ok()) co_return users.status();
   volume.set_in_use(std::ranges::count(*users, RunState::kRunning, &ContainerRow::state) > 0);
   co_return volume;
@@ -264,9 +424,11 @@ Async<Result<EngineVolumes::ImportPlace>> EngineVolumes::AskPlace(std::string na
   if (!info.ok()) co_return info.status();
   const std::string root = Text(At(*info, "DockerRootDir"));
   if (!root.starts_with('/')) co_return OnAnotherMachine(name);
+  const auto stored = co_await AskStoredName(name);
+  if (!stored.ok()) co_return stored.status();
   ImportPlace place;
   place.parent = root + "/volumes";
-  place.path = place.parent + "/" + name + "/_data";
+  place.path = place.parent + "/" + *stored + "/_data";
   co_return place;
 }
 
@@ -287,16 +449,22 @@ Async<Status> EngineVolumes::Register(NodeVolume volume) {
 // Removes the volume. The containers of exited tasks are removed first, because the engine refuses
 // to remove a volume that a container mounts.
 Async<Status> EngineVolumes::SendRemove(std::string name) {
-  const auto users = co_await AskUsers(name);
+  const auto stored = co_await AskStoredName(name);
+  if (!stored.ok()) co_return stored.status();
+  const auto users = co_await AskUsers(*stored);
   if (!users.ok()) co_return users.status();
   std::vector<engine::Request> requests;
   for (const ContainerRow& user : *users) {
     if (user.task_id.empty() || user.state == RunState::kRunning) co_return UsedByContainer(name);
-    requests.push_back(
-        engine::Request::Delete("/containers/" + engine::Escape(user.id)).Query("v", "1"));
+    const Result<bool> spares = co_await HasAdoptedVolume(user.volumes);
+    if (!spares.ok()) co_return spares.status();
+    requests.push_back(engine::Request::Delete("/containers/" + engine::Escape(user.id))
+                           .Query("v", *spares ? "0" : "1"));
   }
   requests.push_back(
-      engine::Request::Delete("/volumes/" + engine::Escape(name)).Within(kVolumeRemovalTimeout));
+      engine::Request::Delete("/volumes/" + engine::Escape(*stored)).Within(kVolumeRemovalTimeout));
+  if (*stored != name)
+    requests.push_back(engine::Request::Delete("/volumes/" + engine::Escape(name)));
   for (engine::Request& request : requests) {
     const engine::Reply reply = co_await link_.Ask(std::move(request));
     if (!reply.ok() && reply.failure != engine::Failure::kNotFound) co_return AccessFailure(reply);

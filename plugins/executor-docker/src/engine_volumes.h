@@ -1,5 +1,10 @@
 // The volumes of the engine. The engine's API cannot access a volume's files, so measuring and
-// copying volumes work only if the engine is on this machine. Threading: [loop].
+// copying volumes work only if the engine is on this machine.
+//
+// An engine can neither rename nor label an existing volume. A slot therefore adopts an anonymous
+// volume (volumes::kAdoptSlotVolumes) through a *pointer*: an empty volume with the slot's name and
+// labels, whose label kLabelStoredIn names the anonymous volume. Only this class sees both.
+// Threading: [loop].
 #pragma once
 
 #include <map>
@@ -26,8 +31,14 @@ class EngineVolumes final : public volumes::DiskVolumes {
 
   void SetNode(const std::string& id) { node_id_ = id; }
   // Records the anonymous volumes that the task mounts by name. List omits all other anonymous
-  // volumes.
-  void NoteMounts(const pb::Task& task);
+  // volumes. Also records a task whose volumes are to be adopted.
+  void NoteMounts(const std::shared_ptr<const pb::Task>& task);
+  // Records the task if its container has anonymous volumes that may belong to its slot.
+  void NoteContainer(const std::shared_ptr<const pb::Task>& task, const MountedVolumes& mounted);
+  // Makes the mounts of pointers mount the volumes that have the files.
+  Async<Status> FollowPointers(pb::ContainerSpec* spec);
+  // Returns whether a container with these mounts must be removed without its anonymous volumes.
+  Async<Result<bool>> HasAdoptedVolume(MountedVolumes mounted);
   // Calls NoteFolders, in a form that a coroutine can await.
   Future<Status> AwaitNotedFolders(const std::vector<volumes::BindFolder>& folders);
   // Examines a request to POST /volumes/create and its reply. Returns whether the engine has
@@ -36,6 +47,8 @@ class EngineVolumes final : public volumes::DiskVolumes {
   bool NoteIgnoredOptions(const nlohmann::json& body, const engine::Reply& reply);
 
  private:
+  using Pointers = std::map<std::string, std::string>;  // the adopted volumes, by their pointers
+
   void List(Listed done) override;
   void Find(const std::string& name, Found done) override;
   void Create(const NodeVolume& volume, Done done) override;
@@ -46,6 +59,14 @@ class EngineVolumes final : public volumes::DiskVolumes {
                    Probed done) override;
 
   Async<Result<nlohmann::json>> AskJson(engine::Request request);
+  // Creates the pointers that the containers of `holders_` lack, and adds them to `pointers`.
+  Async<Status> Adopt(Pointers* pointers);
+  // Returns whether the volume points to `anonymous` afterwards. An existing volume is not changed.
+  Async<Result<bool>> CreatePointer(NodeVolume volume, std::string anonymous);
+  // Also creates the missing pointers.
+  Async<Result<Pointers>> AskPointers();
+  // Returns the name of the volume that has the files of volume `name`.
+  Async<Result<std::string>> AskStoredName(std::string name);
   Async<Result<std::vector<NodeVolume>>> AskList();
   Async<Result<NodeVolume>> AskVolume(std::string name);
   // Returns the containers that mount the volume, in any state. Only this node's containers have a
@@ -58,13 +79,17 @@ class EngineVolumes final : public volumes::DiskVolumes {
   Async<Status> SendRemove(std::string name);
   Async<Status> Register(NodeVolume volume);
   bool IsOwn(const nlohmann::json& container) const;
-  NodeVolume Parse(const nlohmann::json& described) const;
+  // `stored` describes the volume that has the files. It differs only for a pointer.
+  NodeVolume Parse(const nlohmann::json& described, const nlohmann::json& stored) const;
 
   Link& link_;
   const bool local_;
   std::string node_id_;
   std::set<std::string> mounted_anonymous_volumes_;  // by name
   std::map<std::string, std::string> paths_;         // the paths in the last list, by volume name
+  // The tasks whose containers may mount adopted volumes, by ID. No container mounts a pointer, so
+  // `docker volume prune` may remove it at any time. It is then created again from these tasks.
+  std::map<std::string, std::shared_ptr<const pb::Task>> holders_;
   bool old_imports_removed_ = false;
   // The names of the volumes that a service mounts with other options than the volume has. The
   // engine ignores such options, so the volume is listed with a warning.

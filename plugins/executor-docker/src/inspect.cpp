@@ -99,6 +99,15 @@ Result<std::vector<pb::PortConfig>> PortsOf(const json& ports) {
   return out;
 }
 
+MountedVolumes VolumesOf(const json& container) {
+  MountedVolumes out;
+  for (const json& mount : At(container, "Mounts")) {
+    if (Text(At(mount, "Type")) == "volume")
+      out[Text(At(mount, "Name"))] = Text(At(mount, "Destination"));
+  }
+  return out;
+}
+
 std::string First(const json& words) {
   const std::vector<std::string> texts = Texts(words);
   return texts.empty() ? "" : texts.front();
@@ -138,6 +147,7 @@ Result<ContainerView> ParseContainer(const json& body) {
     for (const auto& [key, value] : labels.items()) out.labels[key] = Text(value);
   }
   out.unmarked_networks = UnmarkedNetworksOf(At(config, "Labels"));
+  out.volumes = VolumesOf(body);
   out.hostname = Text(At(config, "Hostname"));
   out.domain = Text(At(config, "Domainname"));
   out.hosts_path = Text(At(body, "HostsPath"));
@@ -163,6 +173,7 @@ Result<std::vector<ContainerRow>> ParseContainerList(const json& body) {
     one.task_id = Text(At(At(row, "Labels"), std::string(kLabelTaskId).c_str()));
     one.state = StateOf(Text(At(row, "State")));
     one.unmarked_networks = UnmarkedNetworksOf(At(row, "Labels"));
+    one.volumes = VolumesOf(row);
     if (!one.id.empty()) out.push_back(std::move(one));
   }
   return out;

@@ -25,11 +25,15 @@ enum class RunState : std::uint8_t {
 
 enum class Health : std::uint8_t { kNone, kStarting, kHealthy, kUnhealthy };
 
+// The targets of a container's mounts of volumes, by the volumes' names.
+using MountedVolumes = std::map<std::string, std::string>;
+
 struct ContainerView {
   std::string id;
   std::string image_id;
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> unmarked_networks;
+  MountedVolumes volumes;
   RunState state = RunState::kCreated;
   // When it was started last, in the engine's words; no two starts have the same.
   std::string started_at;
@@ -67,6 +71,7 @@ struct ContainerRow {
   std::string task_id;
   RunState state = RunState::kCreated;
   std::map<std::string, std::string> unmarked_networks;
+  MountedVolumes volumes;
 };
 Result<std::vector<ContainerRow>> ParseContainerList(const nlohmann::json& body);
 

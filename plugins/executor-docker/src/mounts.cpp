@@ -5,6 +5,7 @@
 
 #include "create_body.h"
 #include "mount_options/tmpfs.h"
+#include "names.h"
 #include "privileges/docker_socket.h"
 
 namespace swarm::executor_docker {
@@ -77,6 +78,7 @@ json DriverConfig(const pb::Driver& driver) {
 json Labels(const pb::Mount::VolumeOptions& options) {
   json labels = json::object();
   for (const auto& [key, value] : options.labels()) labels[key] = value;
+  labels.erase(kLabelStoredIn);
   return labels;
 }
 

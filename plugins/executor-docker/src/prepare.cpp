@@ -263,6 +263,10 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
                        Texts(At(config, "Cmd")), EngineNetworksOf(*handle.task)};
     }
   }
+  const Status followed =
+      co_await volumes_->FollowPointers(task.mutable_spec()->mutable_container());
+  if (followed.code() == Code::kUnavailable) co_return StepResult::Retry(followed);
+  if (!followed.ok()) co_return StepResult::Failed(followed);
   auto body = CreateBody(task, *context);
   if (!body.ok()) co_return StepResult::Failed(body.status());
   (*body)["Image"] = image;

@@ -75,10 +75,12 @@ Async<StepResult> Core::Terminate(Handle& handle) {
   }
 }
 
-Async<StepResult> Core::SendRemove(std::string container) {
+Async<StepResult> Core::SendRemove(std::string container, MountedVolumes mounted) {
+  const Result<bool> spares = co_await volumes_->HasAdoptedVolume(std::move(mounted));
+  if (!spares.ok()) co_return StepResult::Retry(spares.status());
   for (int looks = 0; looks < kRemovalLooks; ++looks) {
     engine::Request request = engine::Request::Delete("/containers/" + engine::Escape(container));
-    request.query.emplace_back("v", "1");
+    request.query.emplace_back("v", *spares ? "0" : "1");
     request.query.emplace_back("force", "1");
     request.timeout = kSlowStopCalls * parts_.options.engine.call_timeout;
     const engine::Reply reply = co_await link_->Ask(std::move(request));
@@ -104,7 +106,7 @@ Async<StepResult> Core::Remove(Handle& handle) {
       if (stopped.status.code() == Code::kUnavailable) co_return stopped;
       // Removal uses force, so it need not wait for more.
     }
-    StepResult removed = co_await SendRemove(handle.container_id);
+    StepResult removed = co_await SendRemove(handle.container_id, look.view->volumes);
     if (!removed.status.ok()) co_return removed;
     Record(handle, nullptr);
   }

@@ -79,7 +79,7 @@ Async<bool> Core::Sweep() {
     parts_.log.Info("removing a container that no task owns",
                     {{"container.id", row.id}, {"task.id", row.task_id}});
     if (row.state == RunState::kRunning) (void)co_await SendStop(row.id, kOrphanGrace);
-    const StepResult removed = co_await SendRemove(row.id);
+    const StepResult removed = co_await SendRemove(row.id, row.volumes);
     clean = clean && removed.status.ok();
   }
   if (parts_.machine.payloads) {

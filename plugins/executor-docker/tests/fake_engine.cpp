@@ -507,6 +507,7 @@ FakeEngine::Answer FakeEngine::Handle(const engine::Request& request) {
   if (parts[0] == "info") return {200, info.dump(), {}};
   if (parts[0] == "plugins") return {200, "[]", {}};
   if (parts[0] == "volumes") {
+    if (request.method == "GET") return {200, json{{"Volumes", volumes}}.dump(), {}};
     volumes.push_back(json::parse(request.body));
     return {201, "{}", {}};
   }

@@ -148,6 +148,7 @@ pb::NodeDescription ExternalExecutor::DescribeNode() const {
 
 Result<std::unique_ptr<Controller>> ExternalExecutor::NewController(
     const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept {
+  if (volumes::AdoptsSlotVolumes(task)) resources_->AdoptVolumes(task);
   SWARM_ASSIGN_OR_RETURN(TaskPlan plan, resources_->Plan(task));
   program_->loop()->Post([this, id = task.id()] { tasks_->Claim(id); });
   return std::unique_ptr<Controller>(std::make_unique<ExternalController>(

@@ -134,6 +134,17 @@ void TaskResources::ProvideVolumes(pb::Task task, TaskPlan plan, Function<void(S
   });
 }
 
+void TaskResources::AdoptVolumes(pb::Task task) {
+  loop_->Post([this, task = std::move(task)] {
+    const pb::ContainerSpec spec = SpecWithImage(task.id()).value_or(task.spec().container());
+    const Status adopted =
+        volumes_.AdoptAnonymousVolumes(task, {spec.mounts().begin(), spec.mounts().end()});
+    if (adopted.ok()) return;
+    log_.Warn("A task's volumes cannot be given to its slot yet",
+              {{"task.id", task.id()}, {"error", adopted.message()}});
+  });
+}
+
 // Creates a volume, and fills a new volume from the image. The copied files are moved into place
 // only when they are complete, so no task sees a partial volume.
 Status TaskResources::CreateVolume(const std::string& id, const PlannedVolume& planned,
@@ -143,6 +154,8 @@ Status TaskResources::CreateVolume(const std::string& id, const PlannedVolume& p
   const std::string parent = supervisor::FolderOf(planned.path);
   if (!named) SWARM_RETURN_IF_ERROR(CreateFolder(id));
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(parent, 0700));
+  // Whether the volume exists is known only after its adoption.
+  if (named) SWARM_RETURN_IF_ERROR(volumes_.FinishAdoptionOf(planned.volume.name()));
   const bool fills = planned.copy_image && !files_.Exists(planned.path);
   const base::Fd image = fills ? OpenFolderIn(paths_.Root(id), target) : base::Fd();
   std::string temporary;
@@ -245,8 +258,9 @@ void TaskResources::Release(const std::string& id, Function<void()> done) {
 
 void TaskResources::Remove(const std::string& id, Function<void(Status)> done) {
   loop_->Post([this, id, done = std::move(done)]() mutable {
-    const Status released = ReleaseNow(id);
-    done(released.ok() ? files_.RemoveAll(paths_.Folder(id)) : released);
+    Status status = ReleaseNow(id);
+    if (status.ok()) status = volumes_.FinishAdoptions(id);
+    done(status.ok() ? files_.RemoveAll(paths_.Folder(id)) : status);
   });
 }
 

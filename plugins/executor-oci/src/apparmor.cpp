@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "base/child_process.h"
@@ -59,13 +58,6 @@ std::string RunParser(const std::string& parser) {
   return parser + " has failed: " + std::string(base::Trim(base::ReadMemoryFile(output, 500)));
 }
 
-// Whether the profile may deny something that the service has asked for, such as writing to /sys.
-bool MayNeedHostAccess(const pb::ContainerSpec& spec) {
-  return spec.capability_add_size() > 0 ||
-         std::ranges::any_of(spec.mounts(),
-                             [](const pb::Mount& one) { return one.type() == pb::Mount::BIND; });
-}
-
 }  // namespace
 
 void AppArmor::Start(std::string parser, Logger logger) {
@@ -85,8 +77,7 @@ void AppArmor::Load() {
 }
 
 std::string AppArmor::ProfileFor(const pb::ContainerSpec& spec, bool privileged) {
-  if (privileged || spec.privileges().apparmor().mode() == pb::Privileges::AppArmorOpts::DISABLED ||
-      (!every_container_ && MayNeedHostAccess(spec))) {
+  if (privileged || spec.privileges().apparmor().mode() == pb::Privileges::AppArmorOpts::DISABLED) {
     return {};
   }
   // Reload the profile if it is gone: aa-remove-unknown unloads every profile that has no file.

@@ -2,7 +2,6 @@
 // container's programs by their paths.
 #pragma once
 
-#include <atomic>
 #include <string>
 
 #include "swarm/executor.h"
@@ -16,9 +15,6 @@ class AppArmor {
   // [blocking] Loads the profile if the machine has AppArmor, and warns if that fails. `parser` is
   // the path of apparmor_parser, or empty.
   void Start(std::string parser, Logger logger);
-  // [any] Sets whether the profile also applies to containers with bind mounts or added
-  // capabilities.
-  void ConfineEveryContainer(bool every) { every_container_ = every; }
   // [loop] Returns the name of the loaded profile for this container, or "" if it gets none.
   std::string ProfileFor(const pb::ContainerSpec& spec, bool privileged);
 
@@ -28,7 +24,6 @@ class AppArmor {
   std::string parser_;
   Logger logger_;
   bool loaded_ = false;
-  std::atomic<bool> every_container_ = true;
 };
 
 }  // namespace swarm::executor_oci

@@ -19,14 +19,18 @@ constexpr const char* kImageDefaults = "image";
 // task thus gets the same image again, and no tag has to be resolved.
 std::string ImageToAcquire(const std::string& image, FileSystem& files,
                            const supervisor::TaskFolder& folder) {
-  pb::ContainerSpec before;
-  const bool launched = files.Exists(folder.file("lock")) &&
-                        before.ParseFromString(supervisor::ReadWhole(folder.file(kImageDefaults)));
-  if (!launched || before.image().empty()) return image;
-  return image.substr(0, image.find('@')) + "@" + before.image();
+  const std::string before = files.Exists(folder.file("lock")) ? ManifestOfTask(folder.path()) : "";
+  return before.empty() ? image : image.substr(0, image.find('@')) + "@" + before;
 }
 
 }  // namespace
+
+std::string ManifestOfTask(const std::string& folder) {
+  pb::ContainerSpec planned;
+  return planned.ParseFromString(supervisor::ReadWhole(folder + "/" + kImageDefaults))
+             ? planned.image()
+             : "";
+}
 
 ContainerController::ContainerController(std::shared_ptr<supervisor::ProcessCore> core,
                                          std::shared_ptr<const ContainerHost> host, pb::Task task,

@@ -11,6 +11,9 @@
 
 namespace swarm::executor_oci {
 
+// Returns the digest of the image with which the task in this folder was planned, or "".
+std::string ManifestOfTask(const std::string& folder);
+
 class ContainerController final : public supervisor::ProcessController {
  public:
   ContainerController(std::shared_ptr<supervisor::ProcessCore> core,

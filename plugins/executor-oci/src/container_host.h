@@ -1,7 +1,6 @@
 // The node's programs and settings for containers, beyond supervisor::NodeRules.
 #pragma once
 
-#include <atomic>
 #include <map>
 #include <string>
 #include <vector>
@@ -29,8 +28,6 @@ struct ContainerHost {
   std::string seccomp_profile;               // the default profile, as JSON
   privileges::Allowance allowance;
   images::Images* images = nullptr;
-  // The version of the cluster's defaults, as a manager last reported it.
-  std::atomic<int> defaults{1};
   mutable AppArmor apparmor;
   // Caches the default profile's filter for each set of capabilities. [loop]
   mutable std::map<std::vector<std::string>, SeccompFilter> default_filters;

@@ -55,9 +55,6 @@ Status SetUpContainerNetwork(const pb::Task& task, const supervisor::NodeRules& 
     return supervisor::SetUpHostPorts(task, &out->run_settings);
   }
   if (rules.networks != nullptr) {
-    if (const Status all = supervisor::CheckAllCarried(*rules.networks, task); !all.ok()) {
-      out->plan.notes.push_back(all.message());
-    }
     out->plan.own_network = true;
     out->networked = std::make_shared<const pb::Task>(task);
     return Status::Ok();

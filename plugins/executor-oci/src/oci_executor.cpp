@@ -1,12 +1,10 @@
 #include "oci_executor.h"
 
-#include <cstdlib>
 #include <utility>
 
 #include "constraint/availability.h"
 #include "container_controller.h"
 #include "container_setup.h"
-#include "defaults/defaults.h"
 #include "privileges/docker_socket.h"
 #include "requirements.h"
 #include "seccomp_profile.h"
@@ -17,19 +15,6 @@ namespace {
 supervisor::ProcessOptions ForContainers(supervisor::ProcessOptions options) {
   options.rules.containers = true;
   return options;
-}
-
-// The version of the cluster's defaults is saved in this file, because after a reboot containers
-// may start before the node has reached a manager.
-std::string DefaultsPath(const supervisor::ProcessCore& core) {
-  return core.rules().state_dir + "/defaults";
-}
-
-void SaveDefaults(supervisor::ProcessCore& core, int defaults) {
-  const Status saved =
-      WriteFileAtomically(core.files(), DefaultsPath(core), std::to_string(defaults), 0600);
-  if (saved.ok()) return;
-  core.logger().Warn("The cluster's defaults cannot be saved", {{"reason", saved.message()}});
 }
 
 }  // namespace
@@ -71,8 +56,6 @@ OciExecutor::~OciExecutor() { core()->Stop(); }
 
 void OciExecutor::Start(Function<void(Status)> done) noexcept {
   ExecutorBase::Start([this, done = std::move(done)](Status started) mutable {
-    if (const auto saved = ReadFile(core()->files(), DefaultsPath(*core())); saved.ok())
-      host_->defaults = std::atoi(saved->c_str());
     if (started.ok()) host_->usable = Preflight();
     if (!host_->usable.ok()) {
       core()->logger().Warn("This node cannot run containers",
@@ -92,20 +75,6 @@ void OciExecutor::Stop(Function<void()> done) noexcept {
     if (names->empty()) (void)files.RemoveAll(host_->runtime_root);
   }
   done();
-}
-
-void OciExecutor::Configure(const pb::Node& node) noexcept {
-  ExecutorBase::Configure(node);
-  const int defaults = defaults::DefaultsOf(node);
-  // Until it reaches a manager, the agent passes a node without a spec or defaults. Keep the saved
-  // version in that case.
-  const bool known = node.has_spec() || defaults > 1;
-  if (known && host_->defaults.exchange(defaults) != defaults) {
-    core()->loop()->Post([weak = std::weak_ptr(core()), defaults] {
-      if (const auto alive = weak.lock()) SaveDefaults(*alive, defaults);
-    });
-  }
-  host_->apparmor.ConfineEveryContainer(defaults::ConfinesEveryContainer(host_->defaults));
 }
 
 Status OciExecutor::Preflight() {
@@ -154,6 +123,14 @@ std::unique_ptr<supervisor::ProcessController> OciExecutor::ControlOrphan(
   pb::Task task;
   task.set_id(task_id);
   return std::make_unique<ContainerController>(core(), host_, task, nullptr);
+}
+
+std::vector<pb::Mount> OciExecutor::PlannedMounts(const pb::Task& task) {
+  pb::ContainerSpec spec = task.spec().container();
+  const std::string manifest = ManifestOfTask(core()->FolderOf(task.id()));
+  if (const auto paths = host_->images->VolumesOf(task.id(), manifest))
+    volumes::AddImageVolumes(*paths, &spec);
+  return {spec.mounts().begin(), spec.mounts().end()};
 }
 
 }  // namespace swarm::executor_oci

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "container_host.h"
 #include "seccomp_profile.h"
@@ -28,7 +29,6 @@ class OciExecutor final : public supervisor::ExecutorBase {
 
   void Start(Function<void(Status)> done) noexcept override;
   void Stop(Function<void()> done) noexcept override;
-  void Configure(const pb::Node& node) noexcept override;
 
   // Returns OK, or the reason why no container can start on this node. Valid after Start.
   const Status& usable() const { return host_->usable; }
@@ -37,6 +37,7 @@ class OciExecutor final : public supervisor::ExecutorBase {
   Result<std::unique_ptr<supervisor::ProcessController>> Control(
       const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) override;
   std::unique_ptr<supervisor::ProcessController> ControlOrphan(const std::string& task_id) override;
+  std::vector<pb::Mount> PlannedMounts(const pb::Task& task) override;
   void AddToDescription(pb::NodeDescription* description) const override;
   Status Preflight();
 

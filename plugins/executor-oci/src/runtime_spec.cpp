@@ -9,7 +9,6 @@
 #include "base/json.h"
 #include "base/strings.h"
 #include "container_setup.h"
-#include "defaults/defaults.h"
 #include "devices.h"
 #include "seccomp_compiler.h"
 #include "seccomp_profile.h"
@@ -61,7 +60,7 @@ void AddRestrictions(const PlanMount& mount, Words* options) {
   }
 }
 
-RuntimeMount TaskMount(const PlanMount& mount, const std::string& staged, int defaults) {
+RuntimeMount TaskMount(const PlanMount& mount, const std::string& staged) {
   Words options;
   if (mount.read_only) options.emplace_back("ro");
   if (mount.kind == PlanMount::Kind::kTmpfs) {
@@ -69,7 +68,7 @@ RuntimeMount TaskMount(const PlanMount& mount, const std::string& staged, int de
     Words own = base::SplitNonEmpty(mount.options, ",");
     // Drop the default mode, which is the first option. The supervisor then takes the mode from the
     // image's folder.
-    if (mount.default_mode && defaults::InheritsTmpfsMode(defaults)) own.erase(own.begin());
+    if (mount.default_mode) own.erase(own.begin());
     options.insert(options.end(), own.begin(), own.end());
     return {mount.target, "tmpfs", "tmpfs", options};
   }
@@ -83,11 +82,11 @@ RuntimeMount TaskMount(const PlanMount& mount, const std::string& staged, int de
 
 // `init` is the path of the init program, or empty.
 std::vector<RuntimeMount> Mounts(const Plan& plan, const std::string& bundle, bool privileged,
-                                 const std::string& init, int defaults) {
+                                 const std::string& init) {
   std::vector<RuntimeMount> own;
   own.reserve(plan.mounts.size() + plan.files.size() + 1);
   for (std::size_t i = 0; i < plan.mounts.size(); ++i) {
-    own.push_back(TaskMount(plan.mounts[i], bundle + "/mounts/" + std::to_string(i), defaults));
+    own.push_back(TaskMount(plan.mounts[i], bundle + "/mounts/" + std::to_string(i)));
   }
   const Words read_only = {"bind", "ro", "rprivate"};
   for (std::size_t i = 0; i < plan.files.size(); ++i) {
@@ -235,7 +234,7 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   json annotations = json::object();
   if (!seccomp.program.empty()) annotations["run.oci.seccomp_bpf_data"] = seccomp.program;
   const std::string bundle = rules.state_dir + "/tasks/" + task.id() + "/bundle";
-  out.mounts = Mounts(plan, bundle, privileged, init, host.defaults);
+  out.mounts = Mounts(plan, bundle, privileged, init);
   // The root is relative to the bundle, because runc refuses a path with a symbolic link in it.
   out.config = base::WriteJson({{"ociVersion", "1.0.2"},
                                 {"annotations", std::move(annotations)},

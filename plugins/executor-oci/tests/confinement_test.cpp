@@ -12,7 +12,6 @@
 #include "base/child_process.h"
 #include "base/encoding.h"
 #include "conformance/access_client.h"
-#include "defaults/defaults.h"
 #include "oci_rig.h"
 #include "seccomp_compiler.h"
 #include "seccomp_profile.h"
@@ -153,13 +152,7 @@ TEST_P(AppArmorTest, SomeContainersStayUnconfined) {
       pb::Privileges::AppArmorOpts::DISABLED);
   EXPECT_EQ(Profile(), "unconfined\n");
   container().clear_privileges();
-  pb::Node node;
-  rig_.executor().Configure(node);
-  EXPECT_EQ(Profile(), kConfined);
   container().add_capability_add("SYS_ADMIN");
-  EXPECT_EQ(Profile(), "unconfined\n");
-  defaults::SetDefaults(3, &node);
-  rig_.executor().Configure(node);
   EXPECT_EQ(Profile(), kConfined);
 }
 

@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "defaults/defaults.h"
 #include "oci_rig.h"
 #include "volume_client.h"
 
@@ -85,13 +84,6 @@ TEST_P(MountsTest, TheImagesVolumesAreWritableOnAReadOnlyRoot) {
             "refused\nimage\nmore\n33 1777\n");
 }
 
-TEST_P(MountsTest, AnyUserCanWriteToATmpfsBeforeDefaults3) {
-  // runc 1.1.5 gives the tmpfs the folder's mode, whatever mode it is passed.
-  if (std::string(GetParam()) == "crun") AddData();
-  AddMount(pb::Mount::TMPFS, "", "/data");
-  EXPECT_EQ(OutputOf("stat -c %a /data"), "1777\n");
-}
-
 TEST_P(MountsTest, AVolumeCanBeAFolderOfTheMachine) {
   AddData();
   std::filesystem::create_directory(rig_.folder() + "/disk");
@@ -154,6 +146,72 @@ TEST_P(MountsTest, TheImagesVolumeOutlivesTheTasksOfItsSlot) {
             2U);
 }
 
+class ContainerAdoptionTest : public MountsTest {
+ protected:
+  // Starts a container without slot volumes, which appends to its files when it is stopped.
+  void StartWithoutSlotVolumes() {
+    AddData();
+    config().volumes = {"/data/", "/named"};
+    AddMount(pb::Mount::VOLUME, "named", "/named");
+    AddMount(pb::Mount::VOLUME, "", "/unnamed");
+    task_.set_service_id("sid");
+    task_.set_slot(2);
+    task_.mutable_service_annotations()->set_name("db");
+    MakeShell(
+        "trap 'echo last | tee -a /data/file /unnamed/file; exit' TERM; echo row >> /data/file; "
+        "echo up; sleep 3600 & wait");
+    ASSERT_TRUE(StartUp().status.ok());
+    ASSERT_TRUE(supervisor::Eventually([this] { return Output() == "up\n"; }));
+  }
+  void RestartWithLabel(const char* value) {
+    Close();
+    rig_.Restart();
+    (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = value;
+    ASSERT_TRUE(TryMake().ok());
+  }
+  void StopAndForget() {
+    EXPECT_TRUE(Run(&Controller::Shutdown).status.ok());
+    Forget();
+    (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = "true";
+  }
+  auto Volumes() { return volumes::VolumeClient(rig_.executor()).List(); }
+};
+SWARM_WITH_EACH_RUNTIME(ContainerAdoptionTest);
+
+TEST_P(ContainerAdoptionTest, TheSlotKeepsTheAnonymousVolumesOfARunningContainer) {
+  StartWithoutSlotVolumes();
+  const auto process = View().record.process;
+  for (int crashes = 0; crashes < 2; ++crashes) {
+    RestartWithLabel(volumes::kAdoptSlotVolumes);
+    EXPECT_EQ(Volumes().size(), 3U);
+    EXPECT_EQ(Volumes()["db.2.data.0cdb3b25"].slot().target(), "/data");
+  }
+  EXPECT_TRUE(View().alive());
+  EXPECT_EQ(View().record.process, process);
+  StopAndForget();
+  WriteText(rig_.AddLayer() + "/data/file", "a newer image\n");
+  EXPECT_EQ(OutputOf("cat /data/file /unnamed/file"), "image\nrow\nlast\nlast\n");
+}
+
+TEST_P(ContainerAdoptionTest, AContainerThatHasDiedMeanwhileKeepsItsVolumesToo) {
+  StartWithoutSlotVolumes();
+  EXPECT_TRUE(Run(&Controller::Terminate).status.ok());
+  RestartWithLabel(volumes::kAdoptSlotVolumes);
+  StopAndForget();
+  EXPECT_EQ(OutputOf("cat /data/file"), "image\nrow\n");
+}
+
+TEST_P(ContainerAdoptionTest, TheFilesAreKeptEvenIfTheImageIsGone) {
+  StartWithoutSlotVolumes();
+  rig_.images.failure = {Code::kNotFound, "gone"};
+  RestartWithLabel(volumes::kAdoptSlotVolumes);
+  StopAndForget();
+  const auto all = Volumes();
+  const auto spare = all.upper_bound("db.2.volume-");
+  ASSERT_TRUE(spare != all.end() && spare->first.ends_with("-task"));
+  EXPECT_EQ(ReadText(spare->second.path() + "/file"), "image\nrow\nlast\n");
+}
+
 TEST_P(MountsTest, ANewImageRefillsAVolumeUntilATaskHasWrittenToIt) {
   AddData();
   config().volumes = {"/data"};
@@ -206,18 +264,11 @@ TEST_P(MountsTest, ALinkOfTheImageDoesNotCopyTheMachinesFiles) {
   EXPECT_EQ(OutputOf("ls /data/"), "");
 }
 
-TEST_P(MountsTest, TheDefaultsAreRememberedUntilAManagerAnswers) {
+TEST_P(MountsTest, ATmpfsHasTheModeOfTheFolderThatItCovers) {
   const std::string covered = rig_.AddLayer() + "/data";
   std::filesystem::create_directory(covered);
   std::filesystem::permissions(covered, std::filesystem::perms::owner_all);
   AddMount(pb::Mount::TMPFS, "", "/data");
-  pb::Node node;
-  defaults::SetDefaults(3, &node);
-  rig_.executor().Configure(node);
-  EXPECT_EQ(OutputOf("stat -c %a /data"), "700\n");
-  Forget();
-  rig_.Restart();
-  rig_.executor().Configure(pb::Node());
   EXPECT_EQ(OutputOf("stat -c %a /data"), "700\n");
 }
 

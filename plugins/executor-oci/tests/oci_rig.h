@@ -33,6 +33,11 @@ class FakeImages final : public images::Images {
     }
     return std::make_shared<int>();
   }
+  std::optional<std::vector<std::string>> VolumesOf(const std::string&,
+                                                    const std::string&) const noexcept override {
+    if (!failure.ok()) return std::nullopt;
+    return image.config.volumes;
+  }
   void Release(std::string_view task_id) noexcept override {
     const std::lock_guard lock(mutex_);
     leases_.erase(std::string(task_id));

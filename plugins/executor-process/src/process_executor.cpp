@@ -47,4 +47,10 @@ std::unique_ptr<ProcessController> ProcessExecutor::ControlOrphan(const std::str
   return std::make_unique<HostProcessController>(core(), task_id, TaskSetup(), nullptr);
 }
 
+std::vector<pb::Mount> ProcessExecutor::PlannedMounts(const pb::Task& task) {
+  std::vector<pb::Mount> mounts(CountNameFiles(task));
+  mounts.append_range(task.spec().container().mounts());
+  return mounts;
+}
+
 }  // namespace swarm::executor_process

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "process_setup.h"
 #include "supervisor/executor_base.h"
@@ -19,6 +20,7 @@ class ProcessExecutor final : public ExecutorBase {
   Result<std::unique_ptr<ProcessController>> Control(
       const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) override;
   std::unique_ptr<ProcessController> ControlOrphan(const std::string& task_id) override;
+  std::vector<pb::Mount> PlannedMounts(const pb::Task& task) override;
 };
 
 }  // namespace swarm::executor_process

@@ -2,6 +2,8 @@
 
 #include <linux/capability.h>
 
+#include <algorithm>
+#include <array>
 #include <memory>
 
 #include "mount_options/tmpfs.h"
@@ -12,6 +14,8 @@
 
 namespace swarm::executor_process {
 namespace {
+
+constexpr std::array kNameFiles = {"hosts", "resolv.conf"};
 
 // Returns the mount of a file in /etc. The file is written once the task is connected to its
 // networks.
@@ -27,7 +31,7 @@ Status SetUpOwnNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* 
   if (!rules.permissions.Has(CAP_SYS_ADMIN)) return NotPermitted("a network of its own");
   out->plan.own_network = true;
   out->plan.hostname = HostnameOf(task);
-  for (const char* file : {"hosts", "resolv.conf"}) {
+  for (const char* file : kNameFiles) {
     out->plan.mounts.push_back(MountOf(file, task, rules));
   }
   out->networked = std::make_shared<const pb::Task>(task);
@@ -66,9 +70,6 @@ Status SetUpNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* out
     return Unsupported(other + ", which this node's network plugin does not know");
   }
   if (host) return Unsupported(other + " together with \"host\"");
-  if (const Status all = CheckAllCarried(*rules.networks, task); !all.ok()) {
-    out->plan.notes.push_back(all.message());
-  }
   return SetUpOwnNetwork(task, rules, out);
 }
 
@@ -105,6 +106,14 @@ Status SetUpProcess(const pb::Task& task, const NodeRules& rules, TaskSetup* out
 }
 
 }  // namespace
+
+std::size_t CountNameFiles(const pb::Task& task) {
+  const bool own_network = privileges::HasNoNetwork(task.spec()) ||
+                           std::ranges::any_of(task.networks(), [](const auto& attachment) {
+                             return attachment.network().spec().annotations().name() != "host";
+                           });
+  return own_network ? kNameFiles.size() : 0;
+}
 
 Result<TaskSetup> SetUp(const pb::Task& task, const NodeRules& rules) {
   if (!task.spec().has_container()) {

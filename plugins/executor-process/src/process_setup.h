@@ -11,4 +11,7 @@ using namespace supervisor;
 // can do. Fails with FailedPrecondition if the obstacle is specific to this node.
 Result<TaskSetup> SetUp(const pb::Task& task, const NodeRules& rules);
 
+// Returns how many mounts of files in /etc precede the task's own mounts in its plan.
+std::size_t CountNameFiles(const pb::Task& task);
+
 }  // namespace swarm::executor_process

@@ -111,14 +111,13 @@ INSTANTIATE_TEST_SUITE_P(Reads, LateStartTest, testing::Range(0, 4));
 // The helper program does not run until the test releases it.
 class LateHelperTest : public ProcessFixture {
  protected:
-  // Begins a start in which a shell script stands in for the helper until Release. `first` is the
-  // script's first command.
-  Pending StartHeld(const std::string& first) {
+  // Begins a start in which a shell script stands in for the helper until Release.
+  Pending StartHeld() {
     FileSystem& files = rig_.runtime().files();
     const std::string real = companion::FindProgram(files, "swarm-task", "").value();
     const std::string held = rig_.folder() + "/held";
-    const std::string script = "#!/bin/sh\n" + first + "\ntouch " + held + "\nread line < " + go_ +
-                               "\nexec " + real + " \"$1\"\n";
+    const std::string script =
+        "#!/bin/sh\ntouch " + held + "\nread line < " + go_ + "\nexec " + real + " \"$1\"\n";
     rig_.options().helper = rig_.folder() + "/helper";
     EXPECT_TRUE(WriteFileAtomically(files, rig_.options().helper, script, 0700).ok());
     EXPECT_EQ(mkfifo(go_.c_str(), 0600), 0);
@@ -138,16 +137,14 @@ class LateHelperTest : public ProcessFixture {
 // If the task did not count as starting yet, the next swarmd could stop or remove it, and the
 // helper would still start it.
 TEST_F(LateHelperTest, TheTaskIsStartingBeforeTheHelperRuns) {
-  const Pending start = StartHeld("");
+  const Pending start = StartHeld();
   EXPECT_EQ(View().state, ProcessState::kStarting);
   Release();
   EXPECT_TRUE(Await(start).status.ok());
 }
 
-// During an upgrade, a swarmd of an earlier release starts the new helper, and passes it no lock.
-TEST_F(LateHelperTest, AHelperThatInheritsNoLockTakesOne) {
-  const Pending start = StartHeld("exec 3>&-");
-  EXPECT_TRUE(Eventually([&] { return View().state == ProcessState::kPrepared; }));
+TEST_F(LateHelperTest, ARunIsNotForgottenWhileItsSupervisorLives) {
+  const Pending start = StartHeld();
   Release();
   EXPECT_TRUE(Await(start).status.ok());
   TaskFolder folder(rig_.runtime().files(), rig_.TaskFile(""));

@@ -6,7 +6,6 @@
 
 #include <thread>
 
-#include "defaults/defaults.h"
 #include "fakes/task_networks.h"
 #include "process_fixture.h"
 #include "runtime/production.h"
@@ -218,14 +217,11 @@ TEST_F(NetworksTest, ATaskOnTheHostNetworkIsNotConnected) {
   EXPECT_TRUE(networks_.calls().empty());
 }
 
-TEST_F(NetworksTest, AnUnsupportedNetworkFailsTheTaskWithDefaults3) {
+TEST_F(NetworksTest, AnUnsupportedNetworkFailsTheTask) {
   networks_.carries = [](const pb::Task& task) {
     return task.networks(0).network().spec().annotations().name() == "web";
   };
   task_.add_networks()->mutable_network()->mutable_spec()->mutable_annotations()->set_name("lan");
-  pb::Node node;
-  defaults::SetDefaults(3, &node);
-  rig_.executor().Configure(node);
   MakeShell("exec sleep 3600");
   ASSERT_TRUE(Run(&Controller::Prepare).status.ok());
   EXPECT_THAT(Run(&Controller::Start).status.message(), HasSubstr("to network lan"));

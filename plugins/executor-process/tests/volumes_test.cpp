@@ -58,6 +58,95 @@ TEST_F(VolumeStoreTest, VolumesAreFoundCreatedAndRemoved) {
   EXPECT_TRUE(HasOnly({"fresh"}));
 }
 
+// The task was started without slot volumes, and appends to its file when it is stopped.
+class ProcessAdoptionTest : public VolumeStoreTest {
+ protected:
+  void StartWithoutSlotVolumes() {
+    Sh("mkdir data");
+    task_.set_service_id("sid");
+    task_.set_slot(2);
+    task_.mutable_service_annotations()->set_name("db");
+    const pb::Mount& mount = AddMount(pb::Mount::VOLUME, "", "/data");
+    file_ = mount.target() + "/file";
+    MakeShell("trap 'echo last >> " + file_ + "; exit' TERM; echo row > " + file_ +
+              "; echo up; sleep 3600 & wait");
+    ASSERT_TRUE(StartUp().status.ok());
+    ASSERT_TRUE(Eventually([this] { return Output() == "up\n"; }));
+    SetLabel(volumes::kAdoptSlotVolumes);
+    name_ = volumes::WithSlotSource(task_, mount).source();
+  }
+  void SetLabel(const char* value) {
+    (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = value;
+  }
+  void Restart() {
+    Close();
+    rig_.Restart();
+    ASSERT_TRUE(TryMake().ok());
+  }
+  std::string ReadInSuccessor() {
+    EXPECT_TRUE(Run(&Controller::Shutdown).status.ok());
+    EXPECT_EQ(Run(&Controller::Remove).status, Status::Ok());
+    Close();
+    container().clear_command();
+    container().clear_args();
+    SetLabel("true");
+    return OutputOf("cat " + file_);
+  }
+
+  std::string file_;
+  std::string name_;  // of the slot's volume
+};
+
+TEST_F(ProcessAdoptionTest, TheSlotKeepsTheUnnamedVolumeOfARunningProcess) {
+  StartWithoutSlotVolumes();
+  for (int crashes = 0; crashes < 2; ++crashes) Restart();
+  EXPECT_EQ(store().List().size(), 1U);
+  EXPECT_EQ(store().List()[name_].slot().number(), 2U);
+  EXPECT_TRUE(View().alive());
+  EXPECT_EQ(ReadInSuccessor(), "row\nlast\n");
+}
+
+TEST_F(ProcessAdoptionTest, TheMountsOfItsOwnNetworkDoNotHideTheVolume) {
+  (*container().mutable_labels())["swarm.network-mode"] = "none";
+  StartWithoutSlotVolumes();
+  ASSERT_EQ(Sh("ls tasks/task/volumes"), "2\n");
+  Restart();
+  EXPECT_EQ(ReadInSuccessor(), "row\nlast\n");
+}
+
+TEST_F(ProcessAdoptionTest, NoFilesAreLostIfTheSlotAlreadyHasTheVolume) {
+  StartWithoutSlotVolumes();
+  Sh("mkdir " + PathOf(name_) + "; echo slot > " + PathOf(name_) + "/file");
+  Restart();
+  EXPECT_EQ(ReadInSuccessor(), "slot\n");
+  EXPECT_FALSE(store().List().at(name_ + "-task").has_slot());
+  EXPECT_EQ(ReadText(PathOf(name_ + "-task/file")), "row\nlast\n");
+}
+
+TEST_F(ProcessAdoptionTest, TheTaskIsNotRemovedUntilItsVolumeIsSafe) {
+  StartWithoutSlotVolumes();
+  Sh("touch volume-records");
+  Restart();
+  EXPECT_TRUE(Run(&Controller::Shutdown).status.ok());
+  EXPECT_THAT(Run(&Controller::Remove).status.message(), HasSubstr("cannot keep volume " + name_));
+  Sh("rm volume-records");
+  EXPECT_EQ(ReadInSuccessor(), "row\nlast\n");
+}
+
+TEST_F(ProcessAdoptionTest, TheFolderOfVolumesMayBeOnAnotherDisk) {
+  ASSERT_EQ(mount("tmpfs", PathOf("").c_str(), "tmpfs", 0, nullptr), 0);
+  StartWithoutSlotVolumes();
+  Restart();
+  EXPECT_EQ(store().Measure(name_)->size().file_bytes(), 4U);
+  // As after a crash between the move and the links.
+  Sh("rm tasks/task/volumes/0 " + PathOf(name_));
+  Restart();
+  EXPECT_EQ(ReadInSuccessor(), "row\nlast\n");
+  EXPECT_EQ(store().Remove(name_), Status::Ok());
+  EXPECT_EQ(Sh("ls adopted-volumes"), "");
+  EXPECT_EQ(umount2(PathOf("").c_str(), MNT_DETACH), 0);
+}
+
 TEST_F(VolumeStoreTest, ACopyEqualsItsOriginal) {
   Sh(R"sh(mkdir volumes/a; cd volumes/a
     long=$(printf 'x%.0s' {1..200}); mkdir -p closed shared $long/$long

@@ -75,8 +75,6 @@ Status EnableAuthority(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const auto settings,
                          CallGateway<GatewaySettings>(run, "EnableAuthority", request));
   run.out += "Certificates are ordered from " + Escaped(settings.directory()) + "\n";
-  if (settings.dns_provider() != request.dns_provider())
-    run.Warn("the leader is older than release 0.4.0, and ignores --dns");
   if (!settings.terms().empty()) {
     run.out += "By using this CA, you accept its terms: " + Escaped(settings.terms()) + "\n";
   }
@@ -151,8 +149,6 @@ Status TrustProxies(Invocation& run) {
                  : "Forwarded headers are trusted from " + Escaped(Join(senders, ", ")) + ".\n";
   if (trusted.proxy_protocol())
     run.out += "Their connections must begin with the PROXY protocol.\n";
-  if (trusted.services_size() < request.services_size())
-    run.Warn("the leader has an earlier release, and ignores --service");
   WarnOfSharedAddresses(run, trusted);
   return Status::Ok();
 }
@@ -300,7 +296,7 @@ Command GatewayCommands() {
         "and\n"
         "services that you give replace the current list."}},
       nullptr};
-  group.described = {[](auto&&...) { return NoGateway(); }};
+  group.described = DescribedChildren();
   return group;
 }
 

@@ -121,7 +121,7 @@ Status CheckRules(const pb::ServiceSpec& spec, const Reader* objects) {
   const auto secret = objects->Get<pb::Secret>(labels.password_secret_id);
   if (secret && secret->spec().data().size() > 1)
     SWARM_RETURN_IF_ERROR(ReadLogins(*secret).status());
-  return CheckManagersKnowRules(*objects);
+  return Status::Ok();
 }
 
 // Describes `other` for an error message, without revealing names outside the caller's stacks.

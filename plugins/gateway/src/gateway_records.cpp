@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "pki/text_keys.h"
-#include "site_routes.h"
 
 namespace swarm::gateway {
 
@@ -123,28 +122,6 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
     if (alert.untrusted()) out->back().severity = Severity::kOutage;
     out->back().since = WallTime(std::chrono::milliseconds(alert.since()));
     out->back().command = "swarmctl gateway ls";
-  }
-}
-
-void FindUnprotectedSites(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
-  const Status managers = CheckManagersKnowRules(view);
-  if (managers.ok()) return;
-  const auto services = view.Find<pb::Service>(By::All());
-  for (const ServicePtr& service : *services) {
-    const auto labels = ReadRuleLabels(service->spec(), false);
-    if (!labels.ok() || !labels->protects()) continue;
-    return out->push_back({ProblemKey("gateway", "managers", "rules"),
-                           "The gateway",
-                           "",
-                           "may expose protected sites",
-                           managers.message(),
-                           "protects its sites",
-                           {},
-                           true,
-                           "",
-                           Severity::kWarning,
-                           {},
-                           "swarmctl node ls"});
   }
 }
 

@@ -56,9 +56,4 @@ void FindCertificateProblems(const View& view, WallTime now, std::vector<Problem
 // Sets `since` in each alert: to the stored time if the alert is stored already, or else to `now`.
 void DateAlerts(const View& view, WallTime now, api::CertificateAlerts* alerts);
 
-// Reports if a manager of an older release would expose domains that are protected by a password or
-// by allowed addresses. The check in DomainAdmission is not enough, because such a manager may join
-// after the labels were written.
-void FindUnprotectedSites(const View& view, WallTime now, std::vector<Problem>* out);
-
 }  // namespace swarm::gateway

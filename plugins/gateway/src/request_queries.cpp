@@ -91,8 +91,7 @@ void RequestQueries::OnNodeAnswer(const std::string& node_id, const api::ProxyRe
 void RequestQueries::Finish(std::uint64_t id) {
   PendingQuery open = std::move(pending_.extract(id).mapped());
   for (const std::string& node_id : open.awaited)
-    open.response.add_warnings("node " + HostnameOf(node_id) +
-                               " does not answer, or is older than release 0.4.0");
+    open.response.add_warnings("node " + HostnameOf(node_id) + " does not answer");
   open.reply(Payload::Of(std::move(open.response)));
 }
 

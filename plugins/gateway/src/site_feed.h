@@ -52,7 +52,6 @@ class SiteFeed {
   std::set<std::string> FailingHosts() const;
 
   using Answered = Function<void(const std::string& node_id, const api::ProxyReport& report)>;
-  // Sends a query to a node. Nodes older than release 0.4.0 do not answer.
   void Ask(const std::string& node_id, const api::RequestQuery& query);
   void OnAnswer(Answered answered) { answered_ = std::move(answered); }
 

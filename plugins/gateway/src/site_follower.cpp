@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include <algorithm>
 #include "swarm/bind.h"
 
 namespace swarm::gateway {
@@ -52,12 +51,6 @@ void SiteFollower::Answer(const api::RequestQuery& query) {
 void SiteFollower::Apply(const api::SiteChanges& changes) {
   for (const api::Site& site : changes.sites()) {
     if (session_.listed) session_.listed->insert(site.host());
-    // A leader of an older release, which sends no `trusted`, knows no passwords or allowed
-    // addresses. Ignore its version of a protected site, so that the protection stays.
-    const auto known = wanted_.by_host.find(site.host());
-    if (!changes.has_trusted() && known != wanted_.by_host.end() &&
-        std::ranges::any_of(known->second.routes(), IsProtected))
-      continue;
     if (IsWellFormed(site)) {
       wanted_.by_host[site.host()] = site;
     } else {
@@ -66,7 +59,7 @@ void SiteFollower::Apply(const api::SiteChanges& changes) {
   }
   for (const std::string& host : changes.removed_hosts()) wanted_.by_host.erase(host);
   wanted_.account_thumbprint = changes.account_thumbprint();
-  if (changes.has_trusted()) wanted_.trusted = changes.trusted();
+  wanted_.trusted = changes.trusted();
 
   auto report = [this, stream = stream_.lifetime(),
                  handled = ++session_.received](const std::string& error) {

@@ -5,7 +5,7 @@
 
 #include "base/strings.h"
 #include "conditions/labels.h"
-#include "defaults/defaults.h"
+#include "peers/peers.h"
 #include "site_keeper.h"
 #include "site_routes.h"
 
@@ -79,9 +79,7 @@ void WarnOfStaleProxies(const Reader& store, const api::GatewaySettings& setting
   std::size_t count = 0;
   for (const auto& node : *nodes) {
     if (node->status().state() != pb::NodeStatus::DOWN || !constraint::Match(*constraints, *node) ||
-        !node->description().engine().labels().contains(
-            std::string(defaults::kAgentVersionLabel)) ||
-        ++count > kMostNodeWarnings)
+        !peers::RunsSwarmd(node->description()) || ++count > kMostNodeWarnings)
       continue;
     AddWarning(out, Warning::PROXY,
                "node " + node->description().hostname() +

@@ -6,7 +6,6 @@
 #include <tuple>
 #include "base/encoding.h"
 #include "base/ip_address.h"
-#include "defaults/defaults.h"
 #include "domains/protection.h"
 #include "mesh/ports.h"
 #include "pki/text_keys.h"
@@ -136,29 +135,7 @@ SiteNeeds AddRoutes(const Reader& store, const std::vector<Claim>& claims, api::
         *route.mutable_rules() = rules;
     }
   }
-  if (std::ranges::none_of(site->routes(), &api::Site::Route::has_rules)) return needs;
-  for (api::Site::Route& route : *site->mutable_routes()) {
-    route.set_guarded_port(route.mesh_port());
-    route.clear_mesh_port();
-  }
   return needs;
-}
-
-Status CheckManagersKnowRules(const Reader& store) {
-  SWARM_ASSIGN_OR_RETURN(const auto nodes, store.Find<pb::Node>(By::All()));
-  for (const auto& node : nodes) {
-    // Only the gateway of release 0.3 ignores passwords and allowed addresses.
-    const auto& labels = node->description().engine().labels();
-    const auto release = labels.find(std::string(defaults::kAgentVersionLabel));
-    if ((node->role() != pb::MANAGER && node->spec().desired_role() != pb::MANAGER) ||
-        release == labels.end() || !release->second.starts_with("0.3."))
-      continue;
-    return {Code::kFailedPrecondition,
-            "manager " + node->description().hostname() +
-                " has release 0.3, which ignores passwords and allowed addresses while it is the "
-                "leader: upgrade or demote it"};
-  }
-  return Status::Ok();
 }
 
 }  // namespace swarm::gateway

@@ -17,7 +17,4 @@ struct SiteNeeds {
 };
 SiteNeeds AddRoutes(const Reader& store, const std::vector<Claim>& claims, api::Site* site);
 
-// Fails if a manager that ignores passwords and allowed addresses could become the leader.
-Status CheckManagersKnowRules(const Reader& store);
-
 }  // namespace swarm::gateway

@@ -503,8 +503,7 @@ TEST_F(SiteKeeperTest, AnOrderIsRetriedSoonAfterTheHostBecomesReachable) {
   EXPECT_EQ(authority_.orders, 2);
 }
 
-// A node of release 0.3 knows only `mesh_port`, and answers with 503 if that is 0.
-TEST_F(SiteKeeperTest, AProtectedSiteIsClosedIfTheNodeIsTooOldOrTheRuleIsInvalid) {
+TEST_F(SiteKeeperTest, AProtectedSiteIsClosedIfTheRuleIsInvalid) {
   for (const std::string allowed : {"192.0.2.1", "office"}) {
     world_.AddService(allowed == "office" ? "wrong" : "right", 1, [&](pb::Service& service) {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
@@ -515,8 +514,7 @@ TEST_F(SiteKeeperTest, AProtectedSiteIsClosedIfTheNodeIsTooOldOrTheRuleIsInvalid
   }
   AdvanceTime(1ms);
   for (const std::string host : {"right.test", "wrong.test"}) {
-    EXPECT_EQ(proxy_->sites.at(host).routes(0).mesh_port(), 0U);
-    EXPECT_EQ(proxy_->sites.at(host).routes(0).guarded_port() != 0, host == "right.test");
+    EXPECT_EQ(proxy_->sites.at(host).routes(0).mesh_port() != 0, host == "right.test");
   }
 }
 

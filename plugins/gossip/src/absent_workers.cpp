@@ -6,9 +6,9 @@
 #include "backup/restore_record.h"
 #include "base/host_port.h"
 #include "constraint/nodes.h"
-#include "defaults/defaults.h"
 #include "gossip/manager_notice.h"
 #include "introduction.h"
+#include "peers/peers.h"
 #include "swarm/times.h"
 
 namespace swarm::gossip {
@@ -33,9 +33,8 @@ std::vector<Question> NoticesForAbsentWorkers(const View& view, const NodeInfo& 
         oldest_follower > ToWallTime(node->meta().updated_at()))
       continue;
     const std::string address = base::HostOf(node->status().addr());
-    const auto& labels = node->description().engine().labels();
     if (IsUsable(address) && constraint::HasPlugin(*node, "Network", "overlay") &&
-        labels.contains(std::string(defaults::kAgentVersionLabel)))
+        peers::RunsSwarmd(node->description()))
       notices.push_back({address, ManagerNotice{node->id(), leader.advertise_address}.Encode()});
   }
   return notices;

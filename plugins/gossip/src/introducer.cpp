@@ -10,8 +10,8 @@
 #include "base/cluster_name.h"
 #include "base/host_port.h"
 #include "constraint/nodes.h"
-#include "defaults/defaults.h"
 #include "gossip/frame.h"
+#include "peers/peers.h"
 
 namespace swarm::gossip {
 namespace {
@@ -87,8 +87,7 @@ void Introducer::OnNode(const pb::Node& node) {
   const std::string address = base::HostOf(node.status().addr());
   if (IsEngine(node) && IsUsable(address)) {
     engines_[node.id()] = address;
-    if (node.description().engine().labels().contains(std::string(defaults::kAgentVersionLabel)))
-      swarmds_.insert(node.id());
+    if (peers::RunsSwarmd(node.description())) swarmds_.insert(node.id());
   } else {
     ForgetNode(node.id());
   }

@@ -41,12 +41,10 @@ registry::ClientOptions ClientOptionsOf(const Options& options, ComponentContext
 }  // namespace
 
 ImageUpdates::ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
-                           std::unique_ptr<http::Transport> transport, automation::Author author,
-                           bool switched)
+                           std::unique_ptr<http::Transport> transport, automation::Author author)
     : context_(context),
       options_(std::move(options)),
       author_(std::move(author)),
-      switched_(switched),
       client_(http::Bound(std::move(transport),
                           [&context](auto done) { return context.Bind(std::move(done)); }),
               clock, ClientOptionsOf(options_, context)) {}
@@ -56,14 +54,6 @@ void ImageUpdates::Begin(const ViewPtr& view) {
     Follow(static_cast<const pb::Service&>(*message));
     return true;
   });
-  if (switched_) {
-    // Label the services now, so that the next leader also skips their current digests, even if no
-    // registry answers this leader.
-    for (const auto& [id, image] : followed_) {
-      skipped_.insert(id);
-      WriteTriedLabel(id, image, image.name);
-    }
-  }
   ScheduleNextRequest();
 }
 
@@ -99,7 +89,6 @@ void ImageUpdates::Forget(const std::string& service_id) {
   const auto followed = followed_.extract(service_id);
   if (followed.empty()) return;
   rollout_errors_.erase(service_id);
-  skipped_.erase(service_id);
   const auto watched = images_.find(followed.mapped());
   watched->second.services.erase(service_id);
   if (!watched->second.services.empty()) return;
@@ -231,8 +220,8 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
   for (const std::string& id : watched.services) {
     const auto service = view->Get<pb::Service>(id);
     if (!service) continue;
-    if (skipped_.contains(id) || SkipsNextDigest(*service, image)) {
-      WriteTriedLabel(id, image, digest);
+    if (SkipsNextDigest(*service, image)) {
+      SkipDigest(id, image, digest);
     } else if (IsDue(*service, image, digest)) {
       due.push_back(id);
     }
@@ -260,22 +249,20 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
   }
 }
 
-// Writes `tried` into kTriedLabel. The label outlasts this leader, and changing a label replaces no
-// task.
-void ImageUpdates::WriteTriedLabel(const std::string& service_id, const Image& image,
-                                   const std::string& tried) {
+// Writes the digest into kTriedLabel. Changing a label replaces no task. A failed write is retried
+// after the registry's next answer.
+void ImageUpdates::SkipDigest(const std::string& service_id, const Image& image,
+                              const std::string& digest) {
   author_.Update(
-      context_, {service_id, "SkipImage", "the cluster has switched its defaults"},
-      [service_id, image, tried](Transaction& tx) {
+      context_, {service_id, "SkipImage", "the service follows its tag from the next image on"},
+      [service_id, image, digest](Transaction& tx) {
         const auto stored = tx.Get<pb::Service>(service_id);
         if (!stored || FollowedBy(*stored) != image) return Status::Ok();
         auto service = std::make_shared<pb::Service>(*stored);
-        (*service->mutable_spec()->mutable_annotations()->mutable_labels())[kTriedLabel] = tried;
+        (*service->mutable_spec()->mutable_annotations()->mutable_labels())[kTriedLabel] = digest;
         return tx.Update(std::move(service));
       },
-      [this, service_id](const Status& status) {
-        if (status.ok()) skipped_.erase(service_id);
-      });
+      [](const Status& /*status*/) {});
 }
 
 // Records the outcome of a write, and logs a new error. A failed write is retried after the

@@ -18,12 +18,8 @@ namespace swarm::image_updates {
 // Threading: [loop].
 class ImageUpdates final : public ComponentLogic {
  public:
-  // `switched` is true if the cluster has just changed to newer defaults that enable this plugin,
-  // so the services' labels were ignored until now. The digests that the tags have at that moment
-  // are not rolled out.
   ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
-               std::unique_ptr<http::Transport> transport, automation::Author author = {},
-               bool switched = false);
+               std::unique_ptr<http::Transport> transport, automation::Author author = {});
 
   void Begin(const ViewPtr& view) override;
   void OnCommit(const Commit& commit) override;
@@ -55,23 +51,19 @@ class ImageUpdates final : public ComponentLogic {
   // Sets the time of the next check for all images of a registry.
   void Postpone(const std::string& registry, SteadyTime due);
   void RollOut(const Image& image, const Watched& watched);
-  void WriteTriedLabel(const std::string& service_id, const Image& image, const std::string& tried);
+  void SkipDigest(const std::string& service_id, const Image& image, const std::string& digest);
   void OnWritten(const std::string& service_id, const Status& status);
   std::vector<registry::Login> LoginsFor(const Image& image, const std::string& registry) const;
 
   ComponentContext& context_;
   const Options options_;
   const automation::Author author_;
-  const bool switched_;
   registry::Client client_;
   std::map<Image, Watched> images_;
   std::map<std::string, Image> followed_;  // the image that each service follows
   // The registries whose last request got no answer.
   std::map<std::string, RaisedFault> unreachable_registries_;
   std::map<std::string, Status> rollout_errors_;  // by service: why its last rollout failed
-  // The services that must not be updated to their tag's current digest, because this plugin was
-  // just enabled (see `switched`). A service leaves the set once its kTriedLabel records that.
-  std::set<std::string> skipped_;
   SteadyTime next_request_at_{};
   std::unique_ptr<Timer> timer_;
 };

@@ -15,10 +15,9 @@ namespace pb = ::docker::swarmkit::v1;
 // A service follows its tag if this label is "true".
 inline constexpr const char* kLabel = "swarm.image-updates";
 // A rollout writes its digest into this label of the previous specification. If the service is
-// rolled back to that specification, the digest is not tried again. The label has a second use when
-// newer defaults of the cluster have just enabled this plugin: it then names the tag's current
-// digest, which is skipped. Until the registry has returned that digest, the label holds the
-// image's name.
+// rolled back to that specification, the digest is not tried again. If the label holds the
+// image's name, the tag's present digest is skipped: the registry's next answer replaces the name.
+// The migration of stored state writes the name, so that an upgrade rolls out no image.
 inline constexpr const char* kTriedLabel = "swarm.image-updates.tried";
 
 // One lookup in a registry, shared by all services with the same image name and login.

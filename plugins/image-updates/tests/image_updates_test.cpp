@@ -16,7 +16,6 @@
 
 #include "audit/recorder.h"
 #include "base/encoding.h"
-#include "defaults/defaults.h"
 #include "fakes/world.h"
 #include "swarm/admission.h"
 #include "swarmd/v1/audit.pb.h"
@@ -66,18 +65,16 @@ class TagTable final : public http::Transport {
 
 class ImageUpdatesTest : public testing::Test {
  protected:
-  // `switched` means that the cluster has just changed to newer defaults that enable the plugin.
-  void Start(Options options = {}, bool switched = false) {
+  void Start(Options options = {}) {
     options.interval = 5min;
     world_.context().log = Logger(std::make_shared<spdlog::logger>(
         "test", std::make_shared<spdlog::sinks::ostream_sink_st>(lines_)));
     world_.context().Provide<audit::Recorder>(audit::Recorder::kRole, recorded_);
-    world_.Start(
-        {"image-updates", {Table::kService}}, [this, options, switched](ComponentContext& context) {
-          return std::make_unique<ImageUpdates>(
-              context, world_.runtime().clock(), options, std::make_unique<TagTable>(tags_),
-              automation::Author(world_.context(), "image-updates"), switched);
-        });
+    world_.Start({"image-updates", {Table::kService}}, [this, options](ComponentContext& context) {
+      return std::make_unique<ImageUpdates>(context, world_.runtime().clock(), options,
+                                            std::make_unique<TagTable>(tags_),
+                                            automation::Author(world_.context(), "image-updates"));
+    });
   }
   void AddService(const std::string& id, const std::string& image,
                   const std::function<void(pb::Service&)>& edit = {}) {
@@ -86,6 +83,11 @@ class ImageUpdatesTest : public testing::Test {
       service.mutable_spec()->mutable_task()->mutable_container()->set_image(image);
       if (edit) edit(service);
     });
+  }
+  // Makes the service skip the present digest of h.example/app:v1.
+  static void SkipDigest(pb::Service& service) {
+    (*service.mutable_spec()->mutable_annotations()->mutable_labels())[kTriedLabel] =
+        "h.example/app:v1";
   }
   std::string ImageOf(const std::string& id) {
     return world_.Service(id)->spec().task().container().image();
@@ -128,11 +130,11 @@ TEST_F(ImageUpdatesTest, ANewDigestReachesTheTasks) {
       10min));
 }
 
-TEST_F(ImageUpdatesTest, AfterNewDefaultsOnlyTheNextDigestIsRolledOut) {
+TEST_F(ImageUpdatesTest, AfterASkippedDigestTheNextOneIsRolledOut) {
   tags_.digests["app/manifests/v1"] = Digest('b');
-  AddService("plain", "h.example/app:v1");
-  AddService("behind", "h.example/app:v1@" + Digest('a'));
-  Start({}, true);
+  AddService("plain", "h.example/app:v1", SkipDigest);
+  AddService("behind", "h.example/app:v1@" + Digest('a'), SkipDigest);
+  Start();
   world_.sim().RunFor(20min);
   world_.Stop();
   Start();
@@ -144,12 +146,12 @@ TEST_F(ImageUpdatesTest, AfterNewDefaultsOnlyTheNextDigestIsRolledOut) {
   EXPECT_TRUE(UntilImage("behind", "h.example/app:v1@" + Digest('c')));
 }
 
-TEST_F(ImageUpdatesTest, TheNextLeaderSkipsTheDigestIfTheRegistryWasDownAtNewDefaults) {
+TEST_F(ImageUpdatesTest, TheNextLeaderSkipsTheDigestIfTheRegistryWasDown) {
   tags_.digests["app/manifests/v1"] = tags_.digests["app/manifests/v2"] = Digest('b');
   tags_.down = true;
-  AddService("web", "h.example/app:v1");
-  AddService("changed", "h.example/app:v1");
-  Start({}, true);
+  AddService("web", "h.example/app:v1", SkipDigest);
+  AddService("changed", "h.example/app:v1", SkipDigest);
+  Start();
   world_.sim().RunFor(1s);
   world_.Stop();
   world_.UpdateService("changed", [](pb::ServiceSpec& spec) {
@@ -164,12 +166,13 @@ TEST_F(ImageUpdatesTest, TheNextLeaderSkipsTheDigestIfTheRegistryWasDownAtNewDef
   EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('c')));
 }
 
-TEST_F(ImageUpdatesTest, NewDefaultsAlsoSkipTheDigestOfAnUpdatingService) {
+TEST_F(ImageUpdatesTest, AnUpdatingServiceAlsoSkipsTheDigest) {
   tags_.digests["app/manifests/v1"] = Digest('b');
   AddService("web", "h.example/app:v1", [](pb::Service& service) {
     service.mutable_update_status()->set_state(pb::UpdateStatus::UPDATING);
+    SkipDigest(service);
   });
-  Start({}, true);
+  Start();
   world_.sim().RunFor(20min);
   world_.Write([](Transaction& tx) {
     auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
@@ -217,7 +220,6 @@ TEST_F(ImageUpdatesTest, ARefusedUpdateIsRecordedOnceAndMadeWhenTheRuleAllowsIt)
     Status Check(const ServiceRequest& /*request*/) noexcept override { return verdict; }
     Status verdict = {Code::kPermissionDenied, "it is not signed"};
   } rule;
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   world_.context().Provide<Admission>(Admission::kRole, rule);
   tags_.digests["app/manifests/v1"] = Digest('b');
   AddService("web", "h.example/app:v1@" + Digest('a'));

@@ -516,7 +516,7 @@ class CacheService final : public ComponentLogic {
     for (api::Image& image : ListAll(catalog_, directory_)) {
       *response.add_images() = std::move(image);
     }
-    response.set_pins_tags(PinsTags(*context_.Read()));
+    response.set_pins_tags(true);
     response.set_has_nodes_without_pins(HasNodeWithoutPins(*context_.Read()));
     reply(Payload::Of(std::move(response)));
   }

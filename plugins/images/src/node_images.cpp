@@ -111,6 +111,11 @@ std::shared_ptr<void> NodeImages::Adopt(const images::ImageRequest& request,
   return tasks().Adopt(request, manifest);
 }
 
+std::optional<std::vector<std::string>> NodeImages::VolumesOf(
+    const std::string& task_id, const std::string& manifest) const noexcept {
+  return parts_->store->VolumesOf(task_id, manifest);
+}
+
 void NodeImages::Release(std::string_view task_id) noexcept { parts_->store->Release(task_id); }
 
 Exporter& NodeImages::exporter() { return parts_->users->exporter; }

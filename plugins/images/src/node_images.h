@@ -34,6 +34,8 @@ class NodeImages final : public Provides<images::Images> {
       Function<void(Result<images::UnpackedImage>)> done) noexcept override;
   std::shared_ptr<void> Adopt(const images::ImageRequest& request,
                               const std::string& manifest) noexcept override;
+  std::optional<std::vector<std::string>> VolumesOf(
+      const std::string& task_id, const std::string& manifest) const noexcept override;
   void Release(std::string_view task_id) noexcept override;
 
   // Sets how the node reaches its cluster (see uplink.h). `done` runs when the earlier attachment

@@ -105,8 +105,7 @@ void PinKeeper::Reconcile(const std::string& service_id, kit::Reconciler::Done d
   const ViewPtr view = context_.Read();
   if (!kImagePins.Has(*view, service_id)) {
     const auto service = view->Get<pb::Service>(service_id);
-    if (!service || !PinsTags(*view) || CurrentPins(*view, *service).pins(0).digest().empty())
-      return done({});
+    if (!service || CurrentPins(*view, *service).pins(0).digest().empty()) return done({});
   }
   context_.Update(
       [service_id](Transaction& tx) {
@@ -126,8 +125,7 @@ void PinKeeper::Pin(const std::string& node, bool is_manager, const api::PinImag
   }
   const ViewPtr view = context_.Read();
   const TaskPtr task = view->GetTask(request.task_id());
-  if (!task || task->node_id != node || !PinsTags(*view) ||
-      !registry::IsMovableTag(task->spec->container().image()))
+  if (!task || task->node_id != node || !registry::IsMovableTag(task->spec->container().image()))
     return reply(Payload::Of(api::PinImageResponse()));
   const auto question = std::make_shared<Question>(Question{.node = node,
                                                             .is_manager = is_manager,

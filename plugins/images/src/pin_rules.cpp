@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "constraint/needs.h"
-#include "defaults/defaults.h"
 #include "jobs/one_off.h"
 #include "kit/caller.h"
+#include "peers/peers.h"
 #include "registry/reference.h"
 #include "rollout/equivalence.h"
 #include "rollout/node_labels.h"
@@ -156,7 +156,8 @@ bool FollowsStack(const Reader& reader, const pb::Service& service, const api::I
                                                    : stored.pins(0).force_update();
   if (service.spec().task().force_update() != last) return false;
   if (task_counts::IsJob(service.spec())) return true;
-  // A service from before release 0.5.0 has no pin either, but it has an image of its own.
+  // A service that has run without pins, as under a Docker Engine, has no pin either, but it has an
+  // image of its own.
   bool is_new = stored.pins().empty();
   (void)reader.FindTasks(By::Service(service.id()), [&is_new](const TaskPtr& task) {
     is_new = is_new && task->status.state != pb::RUNNING;
@@ -232,17 +233,10 @@ bool HasDigest(const api::ImagePin& pin) {
   return !pin.digest().empty() || !pin.node_digests().empty();
 }
 
-bool PinsTags(const Reader& reader) {
-  return defaults::RestartsTheSameTask(defaults::DefaultsOf(reader));
-}
-
 bool HasNodeWithoutPins(const Reader& reader) {
   const auto ignores_pins = [](const auto& node) {
-    if (!node->has_description() || node->status().state() == pb::NodeStatus::DOWN) return false;
-    const auto& labels = node->description().engine().labels();
-    const auto release = labels.find(std::string(defaults::kAgentVersionLabel));
-    return release == labels.end() || release->second.starts_with("0.2.") ||
-           release->second.starts_with("0.3.") || release->second.starts_with("0.4.");
+    return peers::IsDockerEngine(node->description()) &&
+           node->status().state() != pb::NodeStatus::DOWN;
   };
   const auto nodes = reader.Find<pb::Node>(By::All());
   return nodes.ok() && std::ranges::any_of(*nodes, ignores_pins);

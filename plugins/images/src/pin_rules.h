@@ -11,9 +11,7 @@ namespace swarm::image_sharing {
 
 // Whether the pin has a digest for all nodes or for some node.
 bool HasDigest(const api::ImagePin& pin);
-// Whether the cluster pins tags at all.
-bool PinsTags(const Reader& reader);
-// Returns whether any node resolves a tag for each task, as a Docker Engine and an older swarmd do.
+// Returns whether any node resolves a tag for each task, as a Docker Engine does.
 bool HasNodeWithoutPins(const Reader& reader);
 
 // Returns the service's stored pins, brought up to date. The pin of the service's current version

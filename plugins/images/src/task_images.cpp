@@ -13,8 +13,8 @@ namespace swarm::image_sharing {
 namespace {
 
 constexpr Duration kPinRetryDelay = std::chrono::seconds(1);
-// The delay before the image of a task that already runs is reported again. During an upgrade, a
-// manager of an earlier release, which cannot pin images, may lead for a while.
+// The delay before the image of a task that already runs is reported again. A Docker Engine, which
+// cannot pin images, may lead for a while.
 constexpr Duration kAdoptionRetryDelay = std::chrono::seconds(5);
 
 }  // namespace

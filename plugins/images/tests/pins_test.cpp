@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "constraint/needs.h"
-#include "defaults/defaults.h"
 #include "jobs/one_off.h"
 #include "kit/caller.h"
+#include "peers/peers.h"
 #include "pin_keeper.h"
 #include "pin_rules.h"
 #include "registry/reference.h"
@@ -41,7 +41,7 @@ class KeeperLogic final : public ComponentLogic {
 class PinsTest : public testing::Test {
  protected:
   PinsTest() {
-    world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
+    world_.AddCluster();
     world_.AddService("web", 1, [](pb::Service& service) {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
       labels[access::kStackLabel] = "shop";
@@ -363,13 +363,13 @@ TEST_F(PinsTest, TheRegistryChoosesAmongTheDigestsOfAnEnginesImage) {
   EXPECT_EQ(Ask(AddTask("w1")), "old index");
 }
 
-TEST_F(PinsTest, DockerEnginesAndEarlierReleasesIgnorePins) {
+TEST_F(PinsTest, DockerEnginesIgnorePins) {
   const auto has_such_a_node = [this](const std::string& release) {
     world_.Write([&](Transaction& tx) {
       auto node = std::make_shared<pb::Node>();
       node->set_id("n" + release);
       auto& labels = *node->mutable_description()->mutable_engine()->mutable_labels();
-      if (!release.empty()) labels[std::string(defaults::kAgentVersionLabel)] = release;
+      if (!release.empty()) labels[std::string(peers::kAgentVersionLabel)] = release;
       return tx.Create(std::move(node));
     });
     const bool found = HasNodeWithoutPins(*world_.view());
@@ -377,9 +377,7 @@ TEST_F(PinsTest, DockerEnginesAndEarlierReleasesIgnorePins) {
     return found;
   };
   EXPECT_TRUE(has_such_a_node(""));
-  EXPECT_TRUE(has_such_a_node("0.4.0"));
   EXPECT_FALSE(has_such_a_node("0.5.0"));
-  EXPECT_FALSE(has_such_a_node("0.40.0"));
 }
 
 TEST_F(PinsTest, AOneOffCommandRunsTheImageOfItsService) {

@@ -11,7 +11,6 @@
 
 #include "cache_service.h"
 #include "catalog.h"
-#include "defaults/defaults.h"
 #include "fake_store.h"
 #include "lease_collector.h"
 #include "node_session.h"
@@ -546,7 +545,6 @@ TEST(ImageFormTest, MalformedReportsAreRefused) {
 }
 
 TEST_F(SharingTest, AWorkerGetsThePinnedImageOfItsTaskAndNoDigestThatItNamesItself) {
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   Lead();
   TestNode& manager = AddNode("m1");
   TestNode& worker = AddNode("w1");

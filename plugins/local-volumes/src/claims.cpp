@@ -108,7 +108,7 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
     if (copy && IsShare(*copy)) continue;
     if (!copy) copy = NewCopy(mount.name, *node, Copy::ASSUMED);
     if (copy->state() == Copy::MISSING || !IsCurrent(*copy)) {
-      if (!is_new || (IsCurrent(*copy) && KeepsData(tx))) continue;
+      if (!is_new || IsCurrent(*copy)) continue;
       AssumeNew(&*copy);
     }
     // Transactions have a size limit. The remaining claims are added when the node next lists its
@@ -292,7 +292,7 @@ void ExpectData(const Reader& store, Task* task) {
   if (store.Count(Table::kResource) == 0) return;
   const ServicePtr service = store.Get<pb::Service>(task->service_id);
   const Copies copies = service ? ExpectedCopies(store, *task, *service) : Copies();
-  if (copies.empty() || !KeepsData(store)) return;
+  if (copies.empty()) return;
   auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
   auto& labels = *extras->annotations.mutable_labels();
   for (const Copy& copy : copies) {

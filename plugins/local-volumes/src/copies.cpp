@@ -5,7 +5,6 @@
 
 #include "base/canonical_bytes.h"
 #include "base/strings.h"
-#include "defaults/defaults.h"
 #include "kit/caller.h"
 #include "swarm/placement.h"
 #include "volumes/labels.h"
@@ -163,8 +162,6 @@ std::string Describe(const Copy& copy) {
 std::string CommandFor(const std::string& verb, const Copy& copy) {
   return "`swarmctl volume " + verb + " " + NameOf(copy) + " --node " + copy.hostname() + "`";
 }
-
-bool KeepsData(const Reader& store) { return defaults::KeepsData(defaults::DefaultsOf(store)); }
 
 std::string HostnameOf(const pb::Node& node) {
   return node.description().hostname().empty() ? node.id() : node.description().hostname();

@@ -117,8 +117,6 @@ inline std::string NewNameBeside(const Copy& copy) {
   return copy.stack().empty() ? "NEW" : copy.stack() + "_NEW";
 }
 
-// Returns whether the cluster's defaults enable the rules that keep tasks with their data.
-bool KeepsData(const Reader& store);
 std::string HostnameOf(const pb::Node& node);
 // Returns the copy's node. For a removed node, returns a stub with only the ID and the hostname.
 NodePtr NodeOf(const Reader& store, const Copy& copy);

@@ -57,7 +57,7 @@ class DataPlanner {
       for (const auto& text :
            OtherFilesWarnings(store_, store_.Get<pb::Service>(service->id()), service))
         Add(*service, VolumeNotice::CHANGED_MOUNT, text);
-      if (KeepsData(store_)) AddPlace(service);
+      AddPlace(service);
       for (const auto& text : ReplicaWarnings(store_, service))
         Add(*service, VolumeNotice::TWO_WRITERS, text);
       Add(*service, VolumeNotice::TWO_WRITERS, StartFirstWarning(store_, service));
@@ -128,7 +128,7 @@ class DataPlanner {
       if (names_.contains(other)) intent = Intent::kInSameFiles;
       if (const std::string why = WhyRefused(store_, overlap, intent); !why.empty()) {
         Add(*service, VolumeNotice::REFUSAL, why);
-      } else if (KeepsData(store_) && AreTwoServers(store_, overlap)) {
+      } else if (AreTwoServers(store_, overlap)) {
         Add(*service, VolumeNotice::TWO_WRITERS,
             absl::StrCat("it would be a second writer of the database in ", data,
                          " beside service ", other, ", so one of them waits"));
@@ -235,8 +235,7 @@ class DataPlanner {
           data +
               " is external, but no node reports it, so it starts empty: check its name with "
               "`swarmctl volume ls`, or import its files first");
-    } else if (!has_files && KeepsData(store_) && !IsDisposable(*service) &&
-               reported_empty_.insert(mount.name).second) {
+    } else if (!has_files && !IsDisposable(*service) && reported_empty_.insert(mount.name).second) {
       Add(*service, VolumeNotice::NOTE, data + " starts empty");
     }
   }

@@ -8,6 +8,7 @@
 #include "constraint/nodes.h"
 #include "swarm/batch.h"
 #include "users.h"
+#include "volumes/lenient_writers.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -42,7 +43,6 @@ Status DropIfUnneeded(Transaction& tx, const Copy& earlier) {
 // Returns the folders that the node must include in its list. Recorded folders are looked up by
 // hostname, so that a machine that has joined again is asked for its former folders.
 std::set<std::string> FoldersToAskFor(const Reader& store, const pb::Node& node) {
-  if (!KeepsData(store)) return {};
   const NodeUsers users(store, node.id());
   std::set<std::string> folders = users.folders();
   for (const auto& [path, is_created] : users.read_paths()) folders.insert(path);
@@ -54,7 +54,6 @@ std::set<std::string> FoldersToAskFor(const Reader& store, const pb::Node& node)
 }  // namespace
 
 void Inventory::Begin(const View& view) {
-  keeps_data_ = KeepsData(view);
   (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
     if (ServesVolumes(node)) AskAfter(node.id(), nodes_[node.id()], Duration::zero());
@@ -68,12 +67,14 @@ void Inventory::OnCommit(const Commit& commit) {
       OnTask(event);
     } else if (event.table == Table::kNode) {
       OnNodeEvent(event);
-    } else if (event.table == Table::kCluster) {
-      keeps_data_ = KeepsData(*context_.Read());
     } else if (event.table == Table::kService && event.change == Change::kRemove) {
       const auto& service = static_cast<const pb::Service&>(*event.object);
       const By its = OfService(service.spec().annotations().name());
       for (const Copy& copy : FindCopies(*context_.Read(), its)) AskSoon(copy.node_id());
+      // A record that stays behind is harmless, because no service gets that ID again.
+      context_.Update(
+          [id = service.id()](Transaction& tx) { return volumes::ForgetLenientWriter(tx, id); },
+          [](const auto&) {});
     }
   }
 }
@@ -86,7 +87,7 @@ void Inventory::OnTask(const Event& event) {
   const Task* old = event.old_task.get();
   if (old && old->status.state == task.status.state && old->status.err == task.status.err) return;
   // Ask even for a task without mounts, because its image may have a VOLUME.
-  if (keeps_data_ || HasVolumeMounts(*task.spec)) AskSoon(task.node_id);
+  AskSoon(task.node_id);
 }
 
 void Inventory::OnNodeEvent(const Event& event) {

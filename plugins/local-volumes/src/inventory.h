@@ -81,7 +81,6 @@ class Inventory {
   std::map<std::string, Entry> nodes_;  // the nodes that serve volumes
   std::deque<std::string> queue_;
   int asking_ = 0;
-  bool keeps_data_ = false;
 };
 
 }  // namespace swarm::local_volumes

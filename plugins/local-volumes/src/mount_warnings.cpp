@@ -29,7 +29,7 @@ bool MayHarmByWriting(const pb::Service& service) {
 }
 
 bool HasOneWriter(const Reader& store, const pb::Service& service, const std::string& name) {
-  return IsExclusive(service) || (KeepsData(store) && HasDatabase(store, name));
+  return IsExclusive(service) || HasDatabase(store, name);
 }
 
 std::string ReplicaWarning(const pb::Service& service, const volumes::WrittenData& data,
@@ -234,7 +234,7 @@ std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& bef
 std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service) {
   std::vector<std::string> out;
   if (service->spec().replicated().replicas() < 2 || IsPerNode(*service) ||
-      !MayHarmByWriting(*service) || !KeepsData(store))
+      !MayHarmByWriting(*service))
     return out;
   for (const auto& [key, data] : CommonDataOf(*service)) {
     const Copies copies = RankedCopies(store, data.name);

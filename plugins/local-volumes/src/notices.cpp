@@ -120,7 +120,7 @@ class ServiceNotices {
     const Copies own = OwnCopies(store_, ExampleTask(service_, slot));
     const auto present = std::ranges::find(own, NameOf(folder), &NameOf);
     // The slot's new node has not listed the folder yet.
-    if (present == own.end()) return !KeepsData(store_);
+    if (present == own.end()) return false;
     return !volumes::SeeSameFiles(ProbeOf(folder), ProbeOf(*present));
   }
 
@@ -136,8 +136,7 @@ class ServiceNotices {
   }
 
   void AddIfLost(const Copy& copy) {
-    if (copy.state() == Copy::MISSING && !added_texts_.contains(VolumeNotice::WAITING) &&
-        KeepsData(store_))
+    if (copy.state() == Copy::MISSING && !added_texts_.contains(VolumeNotice::WAITING))
       Add(VolumeNotice::LEFT_BEHIND, "a new task will be " + WaitingText(store_, copy));
     if (copy.recreated_index() < service_->meta().version().index() || copy.recreated_index() == 0)
       return;
@@ -204,18 +203,15 @@ class ServiceNotices {
     if (ServesVolumes(node) || store_.Count(Table::kNode) == 1) return;
     Add(VolumeNotice::UNKNOWN_NODE,
         "node " + HostnameOf(node) +
-            " does not report its volumes (a Docker Engine, an older swarmd, or an executor "
+            " does not report its volumes (a Docker Engine, or an executor "
             "without volumes): tasks return to that node, but existing data on it is not detected, "
             "and its volumes cannot be moved or exported");
   }
 
   void AddAdvice() {
-    int nodes = 0;
     (void)store_.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
       const auto& node = static_cast<const pb::Node&>(*message);
-      if (!node.has_description() || !Allows(service_->spec().task(), node)) return true;
-      ++nodes;
-      AddIfUnknown(node);
+      if (node.has_description() && Allows(service_->spec().task(), node)) AddIfUnknown(node);
       return true;
     });
     std::vector<std::string> data;
@@ -229,16 +225,8 @@ class ServiceNotices {
     for (const VolumeMount& mount : mounts_) {
       if (!has_copies) data.push_back("volume " + mount.name);
     }
-    if (data.empty()) return;
-    if (KeepsData(store_)) {
-      if (!added_texts_.contains(VolumeNotice::WAITING)) {
-        Add(VolumeNotice::HOME, "runs where its data is: " + ShortList(data));
-      }
-    } else if (nodes > 1) {
-      Add(VolumeNotice::EARLIER_DEFAULTS,
-          "a task on another node starts without the data of " + ShortList(data) +
-              ": after `swarmctl cluster update default --defaults 3`, tasks wait for their data");
-    }
+    if (!data.empty() && !added_texts_.contains(VolumeNotice::WAITING))
+      Add(VolumeNotice::HOME, "runs where its data is: " + ShortList(data));
   }
 
   const Reader& store_;
@@ -275,7 +263,6 @@ void FindMissingVolumes(const View& view, WallTime /*now*/, std::vector<Problem>
     const ServicePtr service = IsActive(claim) ? FindService(view, claim.service()) : nullptr;
     return service && !IsDisposable(*service) && !IsJob(*service);
   };
-  if (!KeepsData(view)) return;
   const auto records = view.Find<pb::Resource>(MissingOn(""));
   for (const auto& record : *records) {
     const auto copy = CopyIn(*record);

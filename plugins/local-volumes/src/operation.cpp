@@ -337,7 +337,7 @@ NodeRequest Operation::ExchangeRequest(const std::string& node_id) const {
 
 // Asks the node whether the exchange can succeed, before any task is stopped. For whole volumes,
 // only a lack of free space counts as an error. The check also fails for a target that does not
-// exist yet and on a node of release 0.4.0, although the exchange works in both cases.
+// exist yet, although the exchange works then.
 void Operation::CheckExchange(const std::string& node_id) {
   NodeRequest request = ExchangeRequest(node_id);
   request.set_action(NodeRequest::EXCHANGE_CHECK);

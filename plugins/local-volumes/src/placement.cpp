@@ -60,8 +60,7 @@ class NodeChoice {
         service_(service),
         name_(service.spec().annotations().name()),
         store_(store),
-        ties_(ties),
-        keeps_data_(KeepsData(store)) {}
+        ties_(ties) {}
 
   Affinity Choose(Copies own, const std::vector<VolumeMount>& mounts) {
     for (const Copy& copy : own) {
@@ -71,7 +70,7 @@ class NodeChoice {
     for (const VolumeMount& mount : mounts) {
       const bool has_own = std::ranges::find(own, mount.name, &NameOf) != own.end();
       if (!mount.binds_to_node || has_own || IsGlobal(service_)) continue;
-      if (mount.folder && keeps_data_ && !IsPerNode(service_)) {
+      if (mount.folder && !IsPerNode(service_)) {
         AddUnclaimedFolder(mount);
       } else {
         AddUnclaimedVolume(mount);
@@ -106,14 +105,13 @@ class NodeChoice {
     for (const Copy& copy : chosen_) out.nodes.push_back(copy.node_id());
     out.required = !required_.empty();
     if (out.required) out.reason = WaitingText(store_, chosen_.front());
-    if (keeps_data_ && !out.required && task_.node_id.empty()) out.reserved = ReservedNodes();
+    if (!out.required && task_.node_id.empty()) out.reserved = ReservedNodes();
     return out;
   }
 
  private:
   bool IsAvailable(const Copy& copy) const {
-    return StateOfNode(store_, copy.node_id()) == Copy::READY &&
-           !(keeps_data_ && IsLost(store_, copy));
+    return StateOfNode(store_, copy.node_id()) == Copy::READY && !IsLost(store_, copy);
   }
 
   bool CanStay(const Copy& folder) const {
@@ -126,13 +124,10 @@ class NodeChoice {
     if (IsJob(service_) && FollowsService(service_, RankedCopies(store_, NameOf(copy)))) {
       return false;
     }
-    const bool required = keeps_data_ || ReplacesStoppedTask(task_) ||
-                          !FindCopies(store_, Locked(NameOf(copy)), 1).empty();
-    if (!required && !IsAvailable(copy)) return false;
     if (!IsFolder(copy) || (CanStay(copy) && !IsSharedWithoutDatabase(copy))) {
-      (required ? required_ : preferred_).push_back({copy});
+      required_.push_back({copy});
     } else if (!IsCertainlyEmpty(copy)) {
-      (required ? required_ : preferred_).push_back(EquivalentFolders(copy));
+      required_.push_back(EquivalentFolders(copy));
     } else {
       AwaitLastWrites(copy);
     }
@@ -220,7 +215,7 @@ class NodeChoice {
     // A volume on a network share exists only on the nodes where it was created. Elsewhere its name
     // would give an empty local volume.
     if (!copies.empty() && std::ranges::all_of(copies, &IsShare)) {
-      if (keeps_data_) required_.push_back(std::move(copies));
+      required_.push_back(std::move(copies));
       return;
     }
     const bool follows = FollowsService(service_, copies);
@@ -238,8 +233,7 @@ class NodeChoice {
                         std::ranges::any_of(copies, [&](const Copy& copy) {
                           return is_mine(copy) && FindClaim(copy, name_)->per_node();
                         });
-    const bool required = keeps_data_ && !spread;
-    if (!required) {
+    if (spread) {
       // Prefer an available copy that no other slot uses. Slots that find no such copy are spread
       // over the nodes as usual.
       std::erase_if(copies, [this](const Copy& copy) {
@@ -253,7 +247,7 @@ class NodeChoice {
     const Rank best = RankOf(copies.front());
     std::erase_if(copies, [best](const Copy& copy) { return RankOf(copy) != best; });
     if (best >= Rank::kJob && !spread) copies.resize(1);
-    (required ? required_ : preferred_).push_back(std::move(copies));
+    (spread ? preferred_ : required_).push_back(std::move(copies));
   }
 
   // Returns the nodes that are reserved for other slots with data there. While such a slot is
@@ -299,7 +293,6 @@ class NodeChoice {
   const std::string& name_;
   const Reader& store_;
   const Ties& ties_;
-  const bool keeps_data_;
   // One entry per volume: the copies among which the task may choose.
   std::vector<Copies> required_;
   std::vector<Copies> preferred_;
@@ -496,8 +489,7 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   if (!service || !task.spec->has_container()) return {};
   Copies own = store.Count(Table::kResource) == 0 ? Copies() : OwnCopies(store, task);
   const auto with_project = [&](Affinity by_data, const Ties& ties) {
-    if (!task.node_id.empty() || !KeepsData(store) ||
-        (IsPerNode(*service) && !HasLoopbackPort(*service)))
+    if (!task.node_id.empty() || (IsPerNode(*service) && !HasLoopbackPort(*service)))
       return by_data;
     return WithProjectNode(std::move(by_data), task, service, store, ties, cache);
   };
@@ -529,11 +521,10 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   }
   if (IsDisposable(*service)) return with_project({}, {});
   if (task.node_id.empty()) AddFullCopies(store, task, &own);
-  const bool may_be_left = task.node_id.empty() && KeepsData(store) &&
-                           std::ranges::any_of(own, &IsUnwritten, &Copy::volume);
+  const bool may_be_left =
+      task.node_id.empty() && std::ranges::any_of(own, &IsUnwritten, &Copy::volume);
   const auto delay = may_be_left ? LeaveUnwritten(task, service, store, cache, &own) : std::nullopt;
-  const bool needs_ties =
-      KeepsData(store) && !ReturnsToClaimedData(task, *service, store, own, mounts);
+  const bool needs_ties = !ReturnsToClaimedData(task, *service, store, own, mounts);
   const auto ties = needs_ties ? cache.Find(*service) : std::make_shared<const Ties>();
   if (!ties) return {.pending = true};
   Affinity out = NodeChoice(task, *service, store, *ties).Choose(std::move(own), mounts);
@@ -565,9 +556,7 @@ Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reade
 
 Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& cache) {
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
-  if (!service || !IsInProject(*service) || !KeepsData(store) ||
-      !project::HasNodeLabel(service->spec()))
-    return {};
+  if (!service || !IsInProject(*service) || !project::HasNodeLabel(service->spec())) return {};
   Affinity home = NodeToReturnTo(task, service, store, cache);
   if (home.Has(task.node_id)) return home;
   // The task moves only if a new task would go there too. Its data may hold it back.

@@ -64,8 +64,8 @@ std::string WhyUnreachable(const Reader& store, const Copy& copy) {
   if (state >= Copy::DOWN) return "node " + copy.hostname() + " " + StateText(state);
   if (ServesVolumes(*NodeOf(store, copy))) return "";
   return "node " + copy.hostname() +
-         " gives no access to its volumes: it is a Docker Engine that joined by itself, runs an "
-         "older swarmd, or has no executor with volumes";
+         " gives no access to its volumes: it is a Docker Engine that joined by itself, or has no "
+         "executor with volumes";
 }
 
 std::string WhyUnreadable(const Reader& store, const Copy& copy) {
@@ -266,7 +266,7 @@ Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& 
   if (model.volume().has_slot()) *volume.mutable_slot() = model.volume().slot();
   if (!services.empty()) {
     const pb::ServiceSpec& spec = services.begin()->second->spec();
-    volume.set_executor(constraint::ExecutorNeed(spec.task(), &spec.annotations(), false).name());
+    volume.set_executor(constraint::ExecutorNeed(spec.task(), &spec.annotations()).name());
   }
   SWARM_RETURN_IF_ERROR(Cannot("write", target, WhyUnreachable(store, target)));
   return target;

@@ -172,8 +172,7 @@ class Project {
     for (const ServicePtr& service : services_) {
       const pb::ServiceSpec& spec = service->spec();
       if (!HasTasks(spec) || !Allows(spec.task(), node)) continue;
-      const constraint::ExecutorNeed need(spec.task(), &spec.annotations(),
-                                          defaults::ClusterRequiresImages(store_));
+      const constraint::ExecutorNeed need(spec.task(), &spec.annotations());
       if (need.LackOn(node) != constraint::ExecutorNeed::Lack::kNone ||
           (!spec.task().placement().platforms().empty() &&
            !constraint::HasPlatform(spec.task().placement(), node)))
@@ -376,7 +375,7 @@ Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reade
 
 void RecordProjectNode(Transaction& tx, const Task& task, TieCache& cache) {
   const ServicePtr service = tx.Get<pb::Service>(task.service_id);
-  if (!service || !IsInProject(*service) || !KeepsData(tx)) return;
+  if (!service || !IsInProject(*service)) return;
   const std::string stack = StackOf(*service);
   if (stack != TieKeyOf(*service)) return;
   bool pending = false;
@@ -400,7 +399,7 @@ api::VolumeNotice DescribeProjectNode(const Reader& store, const Ties& ties,
   const auto first = std::ranges::find_if(planned, [](const ServicePtr& service) {
     return project::HasNodeLabel(service->spec()) && IsInProject(*service);
   });
-  if (first == planned.end() || !KeepsData(store) || store.Count(Table::kNode) < 2) return out;
+  if (first == planned.end() || store.Count(Table::kNode) < 2) return out;
   out.set_stack(StackOf(**first));
   const Project project(store, out.stack(), planned);
   NodePtr node = project.KnownNode();

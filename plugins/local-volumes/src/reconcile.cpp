@@ -118,7 +118,7 @@ bool CountsAsMissing(const Reader& store, const Copy& copy, bool may_have_reboot
   if (!HasExisted(copy)) return false;
   if (HasDependents(store, copy) || HasReaders(store, copy)) return true;
   return (may_have_rebooted || copy.state() == Copy::MISSING) && RankOf(copy) != Rank::kNobody &&
-         !copy.volume().has_slot() && KeepsData(store);
+         !copy.volume().has_slot();
 }
 
 enum class Presence : std::uint8_t { kPresent, kAbsent, kUnknown };
@@ -131,7 +131,7 @@ Presence PresenceOf(const Reader& store, const Copy& copy, const VolumesByName& 
   const NodeVolume& volume = found->second;
   const FolderProbe::State state = volume.probe().state();
   if (state == FolderProbe::TIMED_OUT && copy.state() == Copy::MISSING) return Presence::kUnknown;
-  if (IsLossOf(copy, volume) && KeepsData(store) && CountsAsMissing(store, copy, may_have_rebooted))
+  if (IsLossOf(copy, volume) && CountsAsMissing(store, copy, may_have_rebooted))
     return Presence::kAbsent;
   if (!IsFolder(copy) || state != FolderProbe::MISSING) return Presence::kPresent;
   // The next task makes a temporary folder anew.
@@ -181,7 +181,6 @@ std::optional<TransactionFn> WriteForAbsent(const ViewPtr& before, const Copy& c
     }
     next.set_state(Copy::MISSING);
     SWARM_RETURN_IF_ERROR(PutCopy(tx, next));
-    if (!KeepsData(tx)) return Status::Ok();
     // Stop the tasks that are not running yet. A running task keeps its files even if their folder
     // was renamed. Stop it too only if the node does not report what it finds at a path (no probe),
     // because such a node may have started the task on an empty volume.

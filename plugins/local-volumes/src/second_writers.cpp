@@ -16,6 +16,7 @@
 #include "swarm/times.h"
 #include "volumes/expectation.h"
 #include "volumes/labels.h"
+#include "volumes/lenient_writers.h"
 #include "volumes/ties.h"
 
 namespace swarm::local_volumes {
@@ -30,29 +31,9 @@ bool MayShare(const Overlap& overlap) {
          service_data::HasPolicy(overlap.other->spec().annotations(), service_data::kShared);
 }
 
-// Returns whether the service already wrote some of this data before the stricter rule against
-// writers from other stacks was introduced.
-bool PredatesStrictRule(const Reader& store, const std::string& service_id,
-                        const pb::ContainerSpec& container) {
-  const auto written = volumes::WrittenDataOf(container);
-  bool established = false;
-  (void)store.FindTasks(By::Service(service_id), [&](const TaskPtr& task) {
-    const bool strict =
-        task->extras && !LabelOf(task->extras->annotations, volumes::kStrictWriterLabel).empty();
-    // A task on which no node has reported may never have been assigned.
-    if (!strict && task->status.applied_by.empty()) return true;
-    const auto had = volumes::WrittenDataOf(task->spec->container());
-    if (std::ranges::none_of(had, [&](const auto& data) { return written.contains(data.first); }))
-      return true;
-    established = !strict;
-    return false;
-  });
-  return established;
-}
-
 volumes::Writer WriterOf(const Reader& store, const ServicePtr& service) {
   return {service->spec().annotations(), ContainerOf(service),
-          !PredatesStrictRule(store, service->id(), ContainerOf(service))};
+          !volumes::IsLenientWriter(store, service->id(), ContainerOf(service))};
 }
 
 volumes::DatabaseUse DatabaseUseIn(const Reader& store, const std::string& name) {
@@ -313,7 +294,7 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
     return forbidden + own_data + replacement_hint +
            "; otherwise mount it read-only in one of them";
   }
-  if (!KeepsData(store) || !TakesPlaceOfOther(store, overlap, intent)) return "";
+  if (!TakesPlaceOfOther(store, overlap, intent)) return "";
   const bool is_other_database = !own_data.empty() && AreTwoServers(store, overlap);
   return both +
          (is_other_database
@@ -325,7 +306,6 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
 }
 
 std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const ServicePtr& service) {
-  if (!KeepsData(store)) return "";
   auto written = CommonDataOf(*service);
   // Skip the data that the stored service already writes, so that it blocks no deployment. A task
   // with such data waits on its node instead.
@@ -359,8 +339,8 @@ std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const Se
 
 void MarkStrictWriter(const Reader& store, Task* task) {
   const pb::ContainerSpec& container = task->spec->container();
-  if (volumes::WrittenDataOf(container).empty() || !KeepsData(store) ||
-      PredatesStrictRule(store, task->service_id, container))
+  if (volumes::WrittenDataOf(container).empty() ||
+      volumes::IsLenientWriter(store, task->service_id, container))
     return;
   auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
   (*extras->annotations.mutable_labels())[std::string(volumes::kStrictWriterLabel)] = "true";

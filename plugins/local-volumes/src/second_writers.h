@@ -46,8 +46,8 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
 // nodes must have listed the service's volumes just before, because their lists name such writers.
 std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const ServicePtr& service);
 // Adds volumes::kStrictWriterLabel to a task that is being assigned. The label forbids the task to
-// share a database's files with tasks of other stacks. The task gets no label if its service
-// already wrote the same data before release 0.5.0, which introduced this restriction.
+// share a database's files with tasks of other stacks. The task gets no label if its service is
+// a lenient writer (volumes/lenient_writers.h).
 void MarkStrictWriter(const Reader& store, Task* task);
 // Returns whether the other service, which the deployment removes, must stop first.
 bool MustStopOtherFirst(const Reader& store, const Overlap& overlap);

@@ -7,7 +7,6 @@
 #include "claims.h"
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
-#include "defaults/defaults.h"
 #include "volumes/expectation.h"
 
 namespace swarm::local_volumes {
@@ -53,8 +52,7 @@ class GroupChoice {
     }
     for (const ServicePtr& member : group_) {
       Keep([&member](const pb::Node& node) { return Allows(member->spec().task(), node); });
-      const constraint::ExecutorNeed need(member->spec().task(), &member->spec().annotations(),
-                                          defaults::ClusterRequiresImages(store_));
+      const constraint::ExecutorNeed need(member->spec().task(), &member->spec().annotations());
       Keep([&need](const pb::Node& node) {
         return need.LackOn(node) == constraint::ExecutorNeed::Lack::kNone;
       });

@@ -21,7 +21,6 @@ namespace swarm::local_volumes {
 namespace {
 
 constexpr std::size_t kMaxSourceBytes = 1024;
-constexpr char kRequired[] = "required";
 
 bool Has(const std::string& text, std::string_view part) { return text.contains(part); }
 
@@ -402,18 +401,11 @@ Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now, pb::
     // A slot needs only one new task.
     if (task->desired_state == pb::READY && slots::PredecessorOf(*task, tx)) continue;
     auto next = automation::SuccessorOf(*task, DerivedId(task->id), now);
-    automation::KeepHostname(*task, tx, next.get());
+    automation::KeepHostname(*task, next.get());
     if (IsGlobal(*service)) next->node_id = task->node_id;
-    auto extras = std::make_shared<TaskExtras>(next->extras ? *next->extras : TaskExtras());
-    (*extras->annotations.mutable_labels())[std::string(service_data::kPolicyLabel)] = kRequired;
-    next->extras = std::move(extras);
     SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(next)));
   }
   return Status::Ok();
-}
-
-bool ReplacesStoppedTask(const Task& task) {
-  return task.extras && LabelOf(task.extras->annotations, service_data::kPolicyLabel) == kRequired;
 }
 
 }  // namespace swarm::local_volumes

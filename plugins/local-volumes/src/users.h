@@ -140,8 +140,5 @@ Status StopUsers(Transaction& tx, const Copy& copy, WallTime now,
 // Like StopUsers, for the given tasks.
 Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now,
                  pb::TaskState latest = pb::RUNNING);
-// Returns whether StopTasks created the task as a successor. Such a task waits for its data
-// whatever the cluster's defaults are.
-bool ReplacesStoppedTask(const Task& task);
 
 }  // namespace swarm::local_volumes

@@ -6,6 +6,7 @@
 #include "slots/standbys.h"
 #include "swarm/times.h"
 #include "volume_world.h"
+#include "volumes/lenient_writers.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -54,7 +55,7 @@ pb::ServiceSpec SpecInStack(const std::string& name, const std::vector<std::stri
 class DataRulesTest : public LocalVolumesTest {
  protected:
   void SetUp() override {
-    Start(3);
+    LocalVolumesTest::SetUp();
     cache_.Connect([](const std::string&) {});
   }
 
@@ -388,13 +389,17 @@ TEST_F(DataRulesTest, ADatabaseBackupInASharedVolumeCausesNoRefusal) {
   EXPECT_THAT(PlanOf({stats}), HasSubstr("REFUSAL"));
 }
 
-TEST_F(DataRulesTest, EveryWriterIsStrictUnlessItPredatesTheRule) {
+TEST_F(DataRulesTest, EveryWriterIsStrictUnlessTheMigrationHasRecordedIt) {
   Deploy(SpecInStack("shop_db", {"data"}));
   const auto is_strict = [this] {
     const TaskPtr task = world_.Wanted("shop_db").at(0);
     return task->extras && LabelOf(task->extras->annotations, "swarm.strict-writer") == "true";
   };
+  const auto migrate = [this] {
+    world_.Write([](Transaction& tx) { return volumes::RecordLenientWriter(tx, "shop_db"); });
+  };
   EXPECT_TRUE(is_strict());
+  migrate();
   Update("shop_db", ForceUpdate);
   EXPECT_TRUE(is_strict());
   for (const TaskPtr& task : TasksOf(*world_.view(), By::Service("shop_db"))) {
@@ -404,9 +409,43 @@ TEST_F(DataRulesTest, EveryWriterIsStrictUnlessItPredatesTheRule) {
     });
   }
   Update("shop_db", ForceUpdate);
+  EXPECT_TRUE(is_strict()) << "the age of tasks decides nothing";
+  migrate();
+  Update("shop_db", ForceUpdate);
   EXPECT_FALSE(is_strict());
   Update("shop_db", [](pb::ServiceSpec& spec) { FirstMount(spec).set_source("other"); });
   EXPECT_TRUE(is_strict());
+  Update("shop_db", [](pb::ServiceSpec& spec) { FirstMount(spec).set_source("data"); });
+  EXPECT_FALSE(is_strict());
+}
+
+TEST_F(DataRulesTest, LenientWritersKeepTheirPartnersAndGainNone) {
+  const auto writer = [](const std::string& name) {
+    pb::ServiceSpec spec = SpecInStack(name, {"data"});
+    spec.mutable_task()->mutable_container()->add_command(name);
+    return spec;
+  };
+  const auto are_two_servers = [this](const std::string& a, const std::string& b) {
+    const ViewPtr view = world_.view();
+    return AreTwoServers(*view, {FindService(*view, a), FindService(*view, b), {"data", ""}});
+  };
+  for (const char* name : {"shop_db", "blog_tool"}) Deploy(writer(name));
+  Report("n1", {Database("data", FolderProbe::SERVED)});
+  EXPECT_TRUE(are_two_servers("blog_tool", "shop_db"));
+  for (const char* name : {"shop_db", "blog_tool"}) {
+    for (const TaskPtr& task : TasksOf(*world_.view(), By::Service(name))) {
+      world_.EditTask(task->id, [](Task& old) {
+        old.extras = nullptr;
+        old.status.applied_by = "an earlier leader";
+      });
+    }
+    world_.Write([name](Transaction& tx) { return volumes::RecordLenientWriter(tx, name); });
+    Update(name, ForceUpdate);
+  }
+  EXPECT_FALSE(are_two_servers("blog_tool", "shop_db"));
+  EXPECT_THAT(PlanOf({writer("blog_tool")}), Not(HasSubstr("REFUSAL")));
+  EXPECT_THAT(PlanOf({writer("wiki_tool")}), HasSubstr("REFUSAL"));
+  EXPECT_TRUE(are_two_servers("shop_db", "shop_db"));
 }
 
 TEST_F(DataRulesTest, APlanNamesTheProjectThatStillRunsUnderCompose) {

@@ -37,7 +37,7 @@ Edit InStack(const std::string& name) {
 class ProjectNodeTest : public LocalVolumesTest {
  protected:
   void SetUp() override {
-    Start(3);
+    LocalVolumesTest::SetUp();
     world_.Start(swarm_plugin_rebalancer, {{"only_labelled", "true"}});
   }
   void ChangeLeader() {

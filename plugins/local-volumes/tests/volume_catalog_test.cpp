@@ -8,7 +8,7 @@ namespace {
 class VolumeCatalogTest : public LocalVolumesTest {
  protected:
   void SetUp() override {
-    Start(3);
+    LocalVolumesTest::SetUp();
     AddOnN1("db", {"data"});
     Add("web", 1, {});
     Report("n1", {Listed("data")});

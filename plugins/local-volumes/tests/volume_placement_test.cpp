@@ -9,7 +9,6 @@ namespace {
 const auto kElsewhere = testing::AnyOf("n2", "n3");
 
 TEST_F(LocalVolumesTest, AnUpdatedTaskStaysWithItsDataAlthoughTheOldTaskFillsTheNode) {
-  Start(2);
   AddOnN1("db", {"data"}, [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_resources()->mutable_reservations()->set_memory_bytes(80);
   });
@@ -21,7 +20,6 @@ TEST_F(LocalVolumesTest, AnUpdatedTaskStaysWithItsDataAlthoughTheOldTaskFillsThe
 }
 
 TEST_F(LocalVolumesTest, ATaskWaitsForRoomOnTheDiskThatHasItsData) {
-  Start(2);
   AddOnN1("db", {"data"});
   const auto raise = [this](const std::string& condition) {
     world_.EditNode("n1", [&](pb::Node& node) {
@@ -32,23 +30,26 @@ TEST_F(LocalVolumesTest, ATaskWaitsForRoomOnTheDiskThatHasItsData) {
     AdvanceTime();
   };
   raise("disk-full");
+  const std::string old = world_.Wanted("db").at(0)->id;
   Update("db", ForceUpdate);
+  EXPECT_EQ(world_.view()->GetTask(old)->desired_state, pb::RUNNING);
+  world_.EditTask(old, [](Task& task) { task.status.state = pb::FAILED; });
+  AdvanceTime();
   EXPECT_EQ(Place("db"), "");
   EXPECT_THAT(Error("db"), HasSubstr("on n1, no room"));
   raise("low-disk-space");
   EXPECT_EQ(Place("db"), "n1");
 }
 
-TEST_F(LocalVolumesTest, EarlierDefaultsFailOverAndReportTheDataLeftBehind) {
-  Start(2);
+TEST_F(LocalVolumesTest, DataThatStayedBehindUnderAnotherLeaderIsReported) {
   AddOnN1("db", {"data"});
-  EXPECT_THAT(Notice("db", VolumeNotice::EARLIER_DEFAULTS), HasSubstr("--defaults 3"));
-  SetState("n1", pb::NodeStatus::UNKNOWN);
-  Update("db", ForceUpdate);
-  EXPECT_EQ(Place("db"), "");
   SetState("n1", pb::NodeStatus::DOWN);
-  const std::string second = Place("db");
-  EXPECT_THAT(second, kElsewhere);
+  const std::string second = "n2";
+  world_.EditTask(world_.Wanted("db").at(0)->id, [&](Task& task) {
+    task.node_id = second;
+    task.status.state = pb::RUNNING;
+  });
+  Report(second, {Listed("data")});
   SetState("n1", pb::NodeStatus::READY);
   Update("db", ForceUpdate);
   EXPECT_EQ(Place("db"), second);
@@ -68,7 +69,6 @@ Result<Plan> RestoreDataOfN1(Transaction& tx, const api::LocalVolumeRequest& /*r
 }
 
 TEST_F(LocalVolumesTest, ACopyThatABackupHasReplacedIsReportedOnceItsNodeReturns) {
-  Start(3);
   AddOnN1("db", {"data"});
   SetState("n1", pb::NodeStatus::DOWN);
   ASSERT_EQ(Call(RestoreDataOfN1, "data"), "");
@@ -79,16 +79,24 @@ TEST_F(LocalVolumesTest, ACopyThatABackupHasReplacedIsReportedOnceItsNodeReturns
   EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
 }
 
-TEST_F(LocalVolumesTest, EarlierDefaultsSpreadReplicasAndWarn) {
-  Start(2);
-  Report("n2", {Listed("data")});
-  Add("web", 6, {"data"});
-  EXPECT_EQ(Spread("web"), (NodeIds{"n1", "n1", "n2", "n2", "n3", "n3"}));
-  EXPECT_THAT(Notice("web", VolumeNotice::SEPARATE_COPIES), HasSubstr("n3 (web)"));
+TEST_F(LocalVolumesTest, ANewLeaderClaimsTheVolumesOfRunningTasks) {
+  AddOnN1("db", {"data"});
+  world_.Write([](Transaction& tx) { return DeleteCopy(tx, GetCopy(tx, "data", "n1").value()); });
+  NodeVolume adopted = Listed("db.1.files");
+  adopted.set_kind(NodeVolume::SLOT);
+  adopted.mutable_slot()->set_service_id("db");
+  adopted.mutable_slot()->set_number(1);
+  adopted.mutable_slot()->set_target("/files");
+  const TaskPtr running = world_.Wanted("db").at(0);
+  Report("n1", {Listed("data"), adopted});
+  EXPECT_EQ(world_.Wanted("db").at(0)->id, running->id);
+  for (const char* name : {"data", "db.1.files"})
+    EXPECT_TRUE(IsClaimedBy(GetCopy(*world_.view(), name, "n1").value(), *running)) << name;
+  SetAvailability("n1", pb::NodeSpec::DRAIN);
+  EXPECT_EQ(Place("db"), "");
 }
 
 TEST_F(LocalVolumesTest, ATaskWaitsForItsNodeAndItsErrorListsTheRemedies) {
-  Start(3);
   AddOnN1("db", {"data"});
   SetAvailability("n1", pb::NodeSpec::DRAIN);
   EXPECT_THAT(Error("db"), AllOf(HasSubstr("volume data on node n1, which is drained"),
@@ -107,7 +115,6 @@ TEST_F(LocalVolumesTest, ATaskWaitsForItsNodeAndItsErrorListsTheRemedies) {
 }
 
 TEST_F(LocalVolumesTest, ReplacingOrForgettingACopyShutsDownItsUnreachableTask) {
-  Start(3);
   AddOnN1("db", {"data"});
   AddOnN1("cache", {"files"});
   world_.EditNode("n1", [](pb::Node& node) {
@@ -123,7 +130,6 @@ TEST_F(LocalVolumesTest, ReplacingOrForgettingACopyShutsDownItsUnreachableTask) 
 }
 
 TEST_F(LocalVolumesTest, AnImportReplacesALostCopyEvenIfItsNodeReturns) {
-  Start(3);
   AddOnN1("db", {"data"});
   EXPECT_THAT(Import("data"), HasSubstr("in use by task db.1"));
   EXPECT_THAT(Import("../data"), HasSubstr("is not a volume name"));
@@ -137,7 +143,6 @@ TEST_F(LocalVolumesTest, AnImportReplacesALostCopyEvenIfItsNodeReturns) {
 }
 
 TEST_F(LocalVolumesTest, LostVolumesOfOneTaskAreImportedToOneNode) {
-  Start(3);
   AddOnN1("db", {"data", "wal"});
   SetState("n1", pb::NodeStatus::DOWN);
   EXPECT_EQ(Import("data"), "");
@@ -149,7 +154,6 @@ TEST_F(LocalVolumesTest, LostVolumesOfOneTaskAreImportedToOneNode) {
 }
 
 TEST_F(LocalVolumesTest, AllUsersOfAVolumeRunOnOneNode) {
-  Start(3);
   Add("web", 2 * kMaxClaimedSlots, {"media"});
   const std::string home = Place("web");
   EXPECT_EQ(Spread("web").count(home), 2U * kMaxClaimedSlots);
@@ -165,7 +169,6 @@ TEST_F(LocalVolumesTest, AllUsersOfAVolumeRunOnOneNode) {
 }
 
 TEST_F(LocalVolumesTest, SpreadSlotsReturnToTheirOwnCopies) {
-  Start(3);
   Add("limited", 3, {"a"},
       [](auto& s) { s.mutable_task()->mutable_placement()->set_max_replicas(2); });
   Add("templated", 3, {"b{{.Task.Slot}}"});
@@ -182,7 +185,6 @@ TEST_F(LocalVolumesTest, SpreadSlotsReturnToTheirOwnCopies) {
 }
 
 TEST_F(LocalVolumesTest, GlobalServicesAndThoseConstrainedAwayHaveOwnCopies) {
-  Start(3);
   AddOnN1("db", {"data"});
   Add("away", 2, {"data"}, Constrain("node.id!=n1"));
   EXPECT_EQ(Spread("away"), (NodeIds{"n2", "n3"}));
@@ -192,7 +194,6 @@ TEST_F(LocalVolumesTest, GlobalServicesAndThoseConstrainedAwayHaveOwnCopies) {
 }
 
 TEST_F(LocalVolumesTest, CachesSharesAndUnlistedPathsDoNotPreventAFailover) {
-  Start(3);
   const auto bind = [](pb::ServiceSpec& spec) {
     FirstMount(spec).set_type(pb::Mount::BIND);
     FirstMount(spec).mutable_bind_options()->set_createmountpoint(true);
@@ -214,7 +215,6 @@ TEST_F(LocalVolumesTest, CachesSharesAndUnlistedPathsDoNotPreventAFailover) {
 }
 
 TEST_F(LocalVolumesTest, VolumesOfOneTaskComeTogether) {
-  Start(3);
   AddOnN1("a", {"one"});
   Add("near", 1, {"three"}, WithLabel("swarm.volumes.near", "one"));
   EXPECT_EQ(Place("near"), "n1");
@@ -228,7 +228,6 @@ TEST_F(LocalVolumesTest, VolumesOfOneTaskComeTogether) {
 }
 
 TEST_F(LocalVolumesTest, AMoveRestartsATaskDespiteTheRestartConditionNone) {
-  Start(2);
   AddOnN1("db", {"data"}, [](auto& spec) { spec.mutable_task()->mutable_restart(); });
   EXPECT_THAT(Move("data", "n1"), HasSubstr("it is there already"));
   EXPECT_THAT(Move("data", "n9"), HasSubstr("node n9 not found"));
@@ -238,7 +237,6 @@ TEST_F(LocalVolumesTest, AMoveRestartsATaskDespiteTheRestartConditionNone) {
 }
 
 TEST_F(LocalVolumesTest, TheVolumeOfAnImageTiesItsSlotAndMovesAlong) {
-  Start(3);
   AddOnN1("db", {}, [](auto& s) { s.mutable_update()->set_order(pb::UpdateConfig::START_FIRST); });
   NodeVolume volume = Listed("db.1.data");
   volume.set_kind(NodeVolume::SLOT);
@@ -253,7 +251,6 @@ TEST_F(LocalVolumesTest, TheVolumeOfAnImageTiesItsSlotAndMovesAlong) {
 }
 
 TEST_F(LocalVolumesTest, ANewServiceGoesToTheLargestExistingCopy) {
-  Start(3);
   Report("n1", {Listed("data", 10)});
   Report("n2", {Listed("data", 5000)});
   Add("db", 1, {"data"});
@@ -262,7 +259,6 @@ TEST_F(LocalVolumesTest, ANewServiceGoesToTheLargestExistingCopy) {
 }
 
 TEST_F(LocalVolumesTest, OnlyACurrentListMakesAVolumeMissing) {
-  Start(3);
   AddOnN1("db", {"data"});
   const ViewPtr early = world_.view();
   Report("n1", {});
@@ -280,7 +276,6 @@ TEST_F(LocalVolumesTest, OnlyACurrentListMakesAVolumeMissing) {
 }
 
 TEST_F(LocalVolumesTest, AMachineThatJoinsAgainGetsItsTasksBack) {
-  Start(3);
   AddOnN1("db", {"data"});
   Report("n1", {Listed("data")});
   world_.RemoveNode("n1");
@@ -294,7 +289,6 @@ void OnePerNode(pb::ServiceSpec& spec) {
 }
 
 TEST_F(LocalVolumesTest, ASurplusSlotDoesNotTakeTheDataOfARestartingSlot) {
-  Start(3);
   Add("db", 4, {"data"}, OnePerNode);
   const auto before = Places("db");
   for (const TaskPtr& task : world_.Running("db")) world_.SetState(task->id, pb::FAILED);
@@ -304,7 +298,6 @@ TEST_F(LocalVolumesTest, ASurplusSlotDoesNotTakeTheDataOfARestartingSlot) {
 }
 
 TEST_F(LocalVolumesTest, ANewSlotTakesOverTheDataOfARemovedSlot) {
-  Start(2);
   AddOnN1("db", {"data"}, [](auto& spec) {
     spec.mutable_global();
     Constrain("node.id==n1")(spec);
@@ -317,7 +310,6 @@ TEST_F(LocalVolumesTest, ANewSlotTakesOverTheDataOfARemovedSlot) {
 }
 
 TEST_F(LocalVolumesTest, AShareThatIsMountedByNameFailsOverToNodesThatHaveIt) {
-  Start(3);
   NodeVolume share = Listed("nfs");
   (*share.mutable_options())["type"] = "nfs";
   for (const char* node : {"n1", "n3"}) Report(node, {share});
@@ -327,7 +319,6 @@ TEST_F(LocalVolumesTest, AShareThatIsMountedByNameFailsOverToNodesThatHaveIt) {
 }
 
 TEST_F(LocalVolumesTest, AVolumeThatWasCreatedAnewIsReported) {
-  Start(3);
   AddOnN1("db", {"data"});
   NodeVolume volume = Listed("data");
   Report("n1", {volume});
@@ -339,7 +330,6 @@ TEST_F(LocalVolumesTest, AVolumeThatWasCreatedAnewIsReported) {
 }
 
 TEST_F(LocalVolumesTest, AVolumeThatATemplateMayNameIsListedWithItsService) {
-  Start(3);
   Add("db", 0, {"{{.Service.Name}}-{{.Task.Slot}}-data"});
   Report("n1", {Listed("db-12-data"), Listed("web-12-data")});
   const auto list = ListVolumes(*world_.view(), {}, {}).at(0);
@@ -348,7 +338,6 @@ TEST_F(LocalVolumesTest, AVolumeThatATemplateMayNameIsListedWithItsService) {
 }
 
 TEST_F(LocalVolumesTest, ATaskReturnsToANodeThatReportsNothing) {
-  Start(3);
   world_.EditNode("n1", [](pb::Node& node) { node.mutable_description()->clear_engine(); });
   AddOnN1("db", {"data"});
   Update("db", ForceUpdate);

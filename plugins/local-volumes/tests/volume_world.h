@@ -58,13 +58,8 @@ inline Result<Plan> ForgetNow(Transaction& tx, const api::LocalVolumeRequest& re
 
 class LocalVolumesTest : public testing::Test {
  protected:
-  // `defaults` selects the cluster's defaults: 3, with which tasks wait for their data, or 2 for
-  // the earlier behaviour.
-  void Start(int defaults) {
-    world_.AddCluster([defaults](pb::Cluster& cluster) {
-      auto& labels = *cluster.mutable_spec()->mutable_annotations()->mutable_labels();
-      if (defaults == 3) labels["swarm.defaults"] = "3";
-    });
+  void SetUp() override {
+    world_.AddCluster();
     for (const char* id : {"n1", "n2", "n3"}) AddNode(id, id);
     affinity_ = *swarm_plugin_local_volumes.units[1].create(world_.context());
     world_.context().roles[constraint::PlacementAffinity::kRole] = {affinity_->role()};
@@ -81,6 +76,7 @@ class LocalVolumesTest : public testing::Test {
       auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
       labels["swarm.local-volumes"] = "1";
       labels["swarm.executors"] = "oci";
+      labels["swarm.allow.by.oci"] = "";
     });
   }
   void AdvanceTime() { world_.sim().RunFor(std::chrono::seconds(30)); }

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "kit/caller.h"
+#include "peers/peers.h"
 #include "swarm/ids.h"
 
 namespace swarm::logbroker {
@@ -121,8 +121,8 @@ void Broker::AddKeptOutput(const CallContext& call, const SubscriptionPtr& subsc
   (void)parts_.store.Read()->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
     if ((node.status().state() == pb::NodeStatus::READY || ListenerOf(node.id()) != nullptr) &&
-        node.description().engine().labels().contains(std::string(defaults::kAgentVersionLabel)) &&
-        subscription->selection.AddNode(node.id()) && !subscription->selection.follow())
+        peers::RunsSwarmd(node.description()) && subscription->selection.AddNode(node.id()) &&
+        !subscription->selection.follow())
       subscription->optional_nodes.insert(node.id());
     return true;
   });

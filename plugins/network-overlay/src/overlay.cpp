@@ -6,7 +6,6 @@
 #include "addresses.h"
 #include "base/host_port.h"
 #include "base/strings.h"
-#include "defaults/defaults.h"
 #include "icmp_echoes.h"
 #include "network_report/encryption.h"
 #include "packet_sizes.h"
@@ -62,22 +61,18 @@ void Overlay::Configure(const pb::Node& node) {
   // At the first call, the agent has not reached a manager yet.
   const pb::Node known = node.has_status() ? node : saved_.Node();
   if (known.id() != node.id()) return;
-  follows_compose_ = defaults::FollowsCompose(defaults::DefaultsOf(known));
-  confirms_silence_ = known.role() == pb::MANAGER &&
-                      defaults::ReplacesDeadMachinesEarly(defaults::DefaultsOf(known));
+  confirms_silence_ = known.role() == pb::MANAGER;
   if (exchange_) exchange_->ConfirmSilence(confirms_silence_);
   node_id_ = known.id();
-  if (slots::IsSilenceReversible(defaults::DefaultsOf(known))) {
-    const auto& labels = known.description().engine().labels();
-    const auto label = labels.find(slots::kGivenUpLabel);
-    given_up_addresses_ = base::SplitNonEmpty(label == labels.end() ? "" : label->second, " ");
-    if (exchange_) exchange_->KeepWhileMachinesAnswer(*given_up_addresses_);
-  }
+  const auto& labels = known.description().engine().labels();
+  const auto label = labels.find(slots::kGivenUpLabel);
+  given_up_addresses_ = base::SplitNonEmpty(label == labels.end() ? "" : label->second, " ");
+  if (exchange_) exchange_->KeepWhileMachinesAnswer(given_up_addresses_);
   if (known.vxlanudpport() != 0) tunnel_port_ = static_cast<std::uint16_t>(known.vxlanudpport());
   const std::string& configured = parts_.options.address;
   SetOwnAddress(configured.empty() ? base::HostOf(known.status().addr()) : configured);
   if (!switch_) return;
-  // A leader of an earlier release does not send the setting, and that must not disable encryption.
+  // A leading Docker Engine does not send the setting, and that must not disable encryption.
   const bool encrypts = network_report::EncryptionSetting(known).value_or(encrypts_all_);
   // Save the setting before enabling encryption. Otherwise, after a crash, the next run would read
   // the old setting from the file and turn encryption off.

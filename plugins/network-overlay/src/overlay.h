@@ -277,10 +277,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::string former_name_;     // this node's gossip name at an earlier address
   std::uint16_t tunnel_port_ = SwitchOptions().tunnel_port;
   std::string node_id_;
-  // The addresses of unreachable nodes whose tasks the managers no longer keep. Unset unless
-  // slots::IsSilenceReversible holds for the cluster. See
+  // The addresses of unreachable nodes whose tasks the managers no longer keep. See
   // Participant::KeepWhileMachinesAnswer.
-  std::optional<std::vector<std::string>> given_up_addresses_;
+  std::vector<std::string> given_up_addresses_;
   std::unique_ptr<Timer> save_snapshot_;
   // A timer for each member that was loaded from the snapshot, by the member's name. When a timer
   // fires, the records that the member has not resent are dropped.
@@ -330,7 +329,6 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<HostWatch> host_watch_;
   std::map<int, std::unique_ptr<Timer>> withdrawals_;  // the timers that Delay has started
   int last_withdrawal_ = 0;
-  bool follows_compose_ = false;   // see defaults::FollowsCompose
   bool confirms_silence_ = false;  // confirms to the dispatcher that other machines are off
   bool serves_names_ = false;
   bool restored_ = false;

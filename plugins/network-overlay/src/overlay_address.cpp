@@ -118,7 +118,7 @@ void Overlay::StartExchange() {
             if (notice.node_id == node_id_ && parts_.manager_notice)
               parts_.manager_notice(notice.address);
           })});
-  if (given_up_addresses_) exchange_->KeepWhileMachinesAnswer(*given_up_addresses_);
+  exchange_->KeepWhileMachinesAnswer(given_up_addresses_);
   exchange_->SetKeys(keys_);
   exchange_->Meet(managers_);
   exchange_->ConfirmSilence(confirms_silence_);

@@ -83,7 +83,7 @@ void Overlay::SetAsker(const Task& task) {
               plan.outside,
               plan.stack,
               {task.saved.network_namespace(), task.saved.namespace_inode()}};
-  if (follows_compose_) asker.own_names = OwnNamesOf(plan, !task.saved.announced());
+  asker.own_names = OwnNamesOf(plan, !task.saved.announced());
   names_.SetAsker(task.gateway_address, asker);
 }
 

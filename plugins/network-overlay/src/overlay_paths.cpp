@@ -151,8 +151,7 @@ bool Overlay::ForgetLostServices(bool all) {
   bool any = false;
   for (auto& [id, network] : networks_) {
     std::erase_if(network.lost_services, [&](const auto& service) {
-      return all ||
-             (given_up_addresses_ && std::ranges::count(*given_up_addresses_, service.second) > 0);
+      return all || std::ranges::contains(given_up_addresses_, service.second);
     });
     any = any || !network.lost_services.empty();
   }

@@ -50,7 +50,7 @@ void Overlay::SaveSnapshotSoon() {
 
 void Overlay::SaveSnapshot() {
   const auto fired = std::move(save_snapshot_);
-  if (!restored_ || !given_up_addresses_ || all_keys_.empty()) return;
+  if (!restored_ || all_keys_.empty()) return;
   const base::Fd file = OpenSnapshot(parts_.options.state_dir);
   if (!file) return;
   std::map<std::string, GossipSnapshot::Member> owners;

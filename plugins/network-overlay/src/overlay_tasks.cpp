@@ -255,7 +255,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   plug.ingress = plan.ingress.has_value();
   plug.other_networks = plan.other_networks;
   plug.standalone = plan.standalone;
-  if (follows_compose_) plug.way_out = plan.EgressNetwork();
+  plug.way_out = plan.EgressNetwork();
   ConnectedTask out;
   for (const PlannedNetwork& planned : plan.networks) {
     plug.interfaces.push_back({planned.network.id, planned.address, MacOf(planned.address)});
@@ -440,7 +440,6 @@ void Overlay::Announce(const std::string& task_id) {
   // the tasks of all other nodes.
   if (catch_up_timer_) EndCatchingUp();
   SetReady(found->second, true);
-  if (!follows_compose_) return;
   // While the task was starting, its service's name resolved to the task itself. End that only once
   // the rules of the virtual IP include the task.
   AfterChanges([this, task_id] {

@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "network_report/encryption.h"
 #include "switch_lock.h"
 
@@ -129,7 +128,6 @@ void SavedTasks::SaveNode(const pb::Node& node, bool encrypts_all) {
   kept.set_vxlanudpport(node.vxlanudpport());
   kept.mutable_status()->set_addr(node.status().addr());
   *kept.mutable_attachments() = node.attachments();
-  defaults::SetDefaults(defaults::DefaultsOf(node), &kept);
   if (encrypts_all) network_report::SetEncryptionSetting(true, &kept);
   (void)Write(kNodeFile, kept.SerializeAsString());
 }

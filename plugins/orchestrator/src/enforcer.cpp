@@ -28,7 +28,7 @@ bool Judged(const Task& task) {
 
 std::vector<constraint::Constraint> ParseConstraints(const pb::TaskSpec& spec) {
   auto parsed = constraint::Parse(spec.placement().constraints());
-  // What cannot be read constrains nothing: it was accepted by an older manager.
+  // What cannot be read constrains nothing: an earlier release may have stored it.
   if (!parsed.ok()) return {};
   return *std::move(parsed);
 }
@@ -165,10 +165,7 @@ class Enforcer::Inspection {
     std::vector<TaskPtr> tasks;
   };
 
-  explicit Inspection(const Reader& reader)
-      : reader_(reader),
-        constraints_(reader),
-        images_required_(defaults::RequiresImages(FindCluster(reader).get())) {}
+  explicit Inspection(const Reader& reader) : reader_(reader), constraints_(reader) {}
 
   // Uses this state of the node instead of the reader's.
   void Add(const NodePtr& node) { nodes_.emplace(node->id(), PlaceOf(node)); }
@@ -187,17 +184,17 @@ class Enforcer::Inspection {
  private:
   struct Place {
     NodePtr node;
-    bool forbids_default;
+    bool ignores_images;
     Leftover leftover;
   };
   std::unique_ptr<Place> PlaceOf(const NodePtr& node) const {
     // A drained node's tasks are shut down anyway, and a paused one keeps what it has.
     if (!node || node->spec().availability() != pb::NodeSpec::ACTIVE) return nullptr;
-    return std::make_unique<Place>(Place{node, images_required_ && constraint::IgnoresImages(*node),
-                                         Leftover(node->description().resources())});
+    return std::make_unique<Place>(
+        Place{node, constraint::IgnoresImages(*node), Leftover(node->description().resources())});
   }
   bool Fits(const Task& task, Place& place) {
-    if (place.forbids_default && constraint::AwaitsDefaultExecutor(task)) return false;
+    if (place.ignores_images && constraint::AwaitsDefaultExecutor(task)) return false;
     if (!constraints_.Allow(task, *place.node)) return false;
     const TaskPtr old =
         task.desired_state == pb::READY ? slots::PredecessorOf(task, reader_) : nullptr;
@@ -210,7 +207,6 @@ class Enforcer::Inspection {
 
   const Reader& reader_;
   Constraints constraints_;
-  const bool images_required_;
   std::unordered_map<std::string, std::unique_ptr<Place>> nodes_;  // null: keeps what it has
   std::map<std::string, Misplaced> misplaced_;                     // by node
 };

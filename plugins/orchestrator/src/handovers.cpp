@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-#include <vector>
 
-#include "defaults/defaults.h"
 #include "slots/handover.h"
 #include "slots/overlap.h"
 #include "succession.h"
@@ -66,7 +64,6 @@ bool MovesFirst(const pb::Service& service, const Task& next, const Task& old,
   // During a paused update, the successor keeps the earlier version.
   const bool only_moves = is_up_to_date || next.spec_version == old.spec_version;
   return only_moves && next.status.state >= pb::ASSIGNED &&
-         defaults::WaitsForSuccessors(defaults::DefaultsOf(reader)) &&
          slots::KeepsLastReplica(service.spec(), *old.spec) &&
          !ServesElsewhere(service.id(), reader);
 }
@@ -86,10 +83,8 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
     if (IsUpToDate(*service, *old, reader) || !IsUpToDate(*service, *next, reader))
       return kDropNext;
   }
-  const bool waits_for_successor = defaults::WaitsForSuccessors(defaults::DefaultsOf(reader));
-  // The successor has exited. Usually wait, because the restart supervisor creates another.
-  if (IsTerminal(state))
-    return drain && !waits_for_successor && HasFailed(*next) ? kStopOld : kWait;
+  // The restart supervisor creates another successor.
+  if (IsTerminal(state)) return kWait;
   if (state < pb::RUNNING && IsLost(*next, reader)) return kWait;
 
   const bool overlaps =
@@ -100,8 +95,7 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
     // address.
     const bool lacks_address =
         state == pb::NEW && !overlaps && old->extras && !old->extras->networks.empty();
-    const bool old_gives_way = !waits_for_successor && (drain || !overlaps);
-    if (lacks_address || old_gives_way || slots::NeedsEndOf(*next, *old)) return kStopOld;
+    if (lacks_address || slots::NeedsEndOf(*next, *old)) return kStopOld;
   }
   if (!held) return state == pb::RUNNING ? kStopOld : kWait;
   if (!overlaps) return state >= pb::READY ? kStopOld : kWait;
@@ -171,13 +165,6 @@ void Handovers::OnNode(const pb::Node& node) {
       },
       // If the write fails, the node's next change retries it.
       [](const Status&) {});
-}
-
-void Handovers::OnCluster() {
-  std::vector<std::string> ids;
-  ids.reserve(followed_.size());
-  for (const auto& [id, followed] : followed_) ids.push_back(id);
-  for (const std::string& id : ids) Review(id);
 }
 
 void Handovers::ReviewAll(const std::string& object_id) {

@@ -37,7 +37,6 @@ class Handovers {
   void Follow(const std::string& next_id, const TaskPtr& old);
   void OnTask(const Task& task) { ReviewAll(task.id); }
   void OnNode(const pb::Node& node);
-  void OnCluster();
 
  private:
   struct Followed {

@@ -139,7 +139,8 @@ void Orchestrator::Follow(const Commit& commit) {
       standbys_.OnTask(*event.task);
       reaper_.OnTask(event);
     } else if (event.table == Table::kCluster && event.change != Change::kRemove) {
-      OnCluster(std::static_pointer_cast<const pb::Cluster>(event.object));
+      tools_.cluster = std::static_pointer_cast<const pb::Cluster>(event.object);
+      reaper_.OnCluster(*tools_.cluster);
     } else if (event.table == Table::kNode) {
       restarts_.OnNode(event);
       OnNode(event, *view);
@@ -149,16 +150,6 @@ void Orchestrator::Follow(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table == Table::kService) OnService(event);
   }
-}
-
-void Orchestrator::OnCluster(ClusterPtr cluster) {
-  const ClusterPtr before = std::exchange(tools_.cluster, std::move(cluster));
-  reaper_.OnCluster(*tools_.cluster);
-  restarts_.OnCluster();
-  if (defaults::RequiresImages(before.get()) == defaults::RequiresImages(tools_.cluster.get()))
-    return;
-  for (const std::string& service_id : global_services_) QueueReconcile(service_id);
-  for (const std::string& service_id : global_jobs_) QueueReconcile(service_id);
 }
 
 void Orchestrator::OnService(const Event& event) {
@@ -299,7 +290,7 @@ void Orchestrator::RebuildHistory(const std::map<SlotKey, Slot>& slots) {
     while (first != tasks.begin() && (*std::prev(first))->spec_version == version) --first;
     // The first of them was no restart.
     for (++first; first != tasks.end(); ++first) {
-      if (!restarts_.UsesAttempt(**std::prev(first))) continue;
+      if (!RestartSupervisor::UsesAttempt(**std::prev(first))) continue;
       restarts_.Record(**first, ToWallTime((*first)->created_at));
     }
   }

@@ -49,7 +49,6 @@ class Orchestrator final : public base::ScanningLogic {
   void AfterScan(const View& view) override;
   void Follow(const Commit& commit) override;
 
-  void OnCluster(ClusterPtr cluster);
   void OnService(const Event& event);
   void NoteMode(const pb::Service& service);
   void OnTask(const Event& event, const View& view);

@@ -5,7 +5,6 @@
 
 #include "base/task_times.h"
 #include "constraint/availability.h"
-#include "defaults/defaults.h"
 #include "job_rules.h"
 #include "jobs/completion.h"
 #include "reasons/node_shutdown.h"
@@ -111,17 +110,12 @@ Duration RestartSupervisor::DelayAfter(const Task& old_task) {
   return policy.has_delay() ? ToDuration(policy.delay()) : kDefaultDelay;
 }
 
-Duration RestartSupervisor::DelayAfterSilence(const Task& old_task) const {
-  const bool has_waited =
-      defaults::ReplacesDeadMachinesEarly(defaults::DefaultsOf(*context_.Read()));
-  const Duration delay = DelayAfter(old_task);
-  return has_waited ? std::max(delay, kLeastSilence) - kLeastSilence : delay;
+Duration RestartSupervisor::DelayAfterSilence(const Task& old_task) {
+  return std::max(DelayAfter(old_task), kLeastSilence) - kLeastSilence;
 }
 
-bool RestartSupervisor::UsesAttempt(const Task& task) const {
-  if (HasFailed(task) || task.status.state == pb::COMPLETE) return true;
-  return !reasons::EndedWithNode(task) &&
-         !slots::IsSilenceReversible(defaults::DefaultsOf(*context_.Read()));
+bool RestartSupervisor::UsesAttempt(const Task& task) {
+  return HasFailed(task) || task.status.state == pb::COMPLETE;
 }
 
 void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& cluster,
@@ -149,7 +143,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     Replacement next;
     next.old_id = id;
     next.slot = SlotOf(*task, mode);
-    next.counts = !stranded && UsesAttempt(*task);
+    next.counts = UsesAttempt(*task);
     const bool again =
         IsJob(mode) ? MayRunAgain(*service, TasksOfThisRun(*view, *service, *task))
                     : (stranded || ShouldRestart(*task)) && !HasSuccessor(*view, *service, *task);
@@ -212,8 +206,7 @@ bool RestartSupervisor::PlanDrain(const TaskPtr& task, const View& view,
     return true;
   }
   // Successors that have used up the slot's attempts are no reason to stop what works.
-  const bool again = HasFailed(*newest) && PolicyOf(*task->spec).max_attempts() > 0 &&
-                     defaults::WaitsForSuccessors(defaults::DefaultsOf(view));
+  const bool again = HasFailed(*newest) && PolicyOf(*task->spec).max_attempts() > 0;
   if (!again && !ShouldRestart(*task)) return false;
   Replacement& next = plan.emplace_back();
   next.old_id = task->id;

@@ -40,8 +40,8 @@ class RestartSupervisor {
 
   // Whether the policy wants a replacement for the task. Not for jobs: see MayRunAgain.
   bool ShouldRestart(const Task& task);
-  // Whether its replacement counts as an attempt of the policy.
-  bool UsesAttempt(const Task& task) const;
+  // Whether its replacement counts as an attempt of the policy: only if the task ended by itself.
+  static bool UsesAttempt(const Task& task);
 
   // Starts a task that is held after `delay`, and, if `old_task` is given, not before that one has
   // stopped, its node is lost, or its grace period is well over. If the slot has a task that is
@@ -55,12 +55,11 @@ class RestartSupervisor {
 
   void OnTask(const Event& event);
   void OnNode(const Event& event);
-  void OnCluster() { handovers_.OnCluster(); }
 
   // How long the successor of a task is held.
   static Duration DelayAfter(const Task& old_task);
-  // The same if its node is down.
-  Duration DelayAfterSilence(const Task& old_task) const;
+  // The same if its node is down. The time until then counts towards the delay.
+  static Duration DelayAfterSilence(const Task& old_task);
   // How long a stop is waited for, whatever the grace period.
   void SetStopTimeoutForTest(Duration timeout) { stop_timeout_ = timeout; }
   bool IsDelayed(const std::string& task_id) const { return delayed_.contains(task_id); }

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "constraint/eligibility.h"
-#include "defaults/defaults.h"
 #include "job_rules.h"
 #include "slots/standbys.h"
 #include "succession.h"
@@ -58,10 +57,7 @@ Status StandbyStep::Apply(Transaction& tx, const SharedParts& parts, TaskTime no
 }
 
 StandbyRules::StandbyRules(Tools& tools, const pb::Service& service, const View& view)
-    : tools_(tools),
-      service_(service),
-      view_(view),
-      silence_reversible_(slots::IsSilenceReversible(defaults::DefaultsOf(tools.cluster.get()))) {}
+    : tools_(tools), service_(service), view_(view) {}
 
 StandbyStep::Kind StandbyRules::Next(const TaskPtr& kept, const TaskPtr& standby, KeptSlot* slot) {
   using enum StandbyStep::Kind;
@@ -75,19 +71,18 @@ StandbyStep::Kind StandbyRules::Next(const TaskPtr& kept, const TaskPtr& standby
     return started && is_vacant ? kPromote : kRemove;
   }
   if (IsLost(*standby, view_) || standby->node_id == kept->node_id) return kRemove;
-  const bool is_needed = IsReplaceable(*kept) && HasRightVersion(*standby, *kept);
-  if (!silence_reversible_ && is_needed && standby->status.state >= pb::ASSIGNED) return kPromote;
   if (!silent) {
     if (!slot->returned_at) slot->returned_at = tools_.context.Now();
     return !started || HasPassed(*slot->returned_at, kGraceAfterReturn) ? kRemove : kNone;
   }
   // A standby that already serves is promoted, and the update then replaces it like any other task.
-  if (!is_needed) return standby->status.state == pb::RUNNING ? kPromote : kRemove;
+  if (!IsReplaceable(*kept) || !HasRightVersion(*standby, *kept))
+    return standby->status.state == pb::RUNNING ? kPromote : kRemove;
   if (!IsTerminal(standby->status.state) || HasDoneItsWork(service_, *standby))
     return WhileUnreachable(*kept, *standby, *slot);
   if (slot->failed && slot->failed->spec_version != standby->spec_version) slot->failures = 0;
   slot->failed = standby;
-  if (tools_.restarts.UsesAttempt(*standby)) ++slot->failures;
+  if (RestartSupervisor::UsesAttempt(*standby)) ++slot->failures;
   return kRetire;
 }
 
@@ -119,7 +114,8 @@ StandbyStep::Kind StandbyRules::WhileUnreachable(const Task& kept, const Task& s
   // A job must not run twice, so its standby starts only once it has taken over the slot.
   if (state >= (IsOfJob(kept) ? pb::READY : pb::RUNNING)) return MayGiveUp(kept) ? kPromote : kNone;
   if (IsOfJob(kept) || state < pb::ASSIGNED || standby.desired_state == pb::RUNNING) return kNone;
-  const Duration delay = slot.failed ? Duration::zero() : tools_.restarts.DelayAfterSilence(kept);
+  const Duration delay =
+      slot.failed ? Duration::zero() : RestartSupervisor::DelayAfterSilence(kept);
   return HasPassed(ToWallTime(standby.created_at), delay) ? kStart : kNone;
 }
 
@@ -130,9 +126,7 @@ bool StandbyRules::HasRightVersion(const Task& standby, const Task& kept) const 
 
 bool StandbyRules::IsReplaceable(const Task& kept) {
   if (IsTerminal(kept.status.state)) return false;
-  if (IsOfJob(kept))
-    return IsOfThisRun(service_, kept) &&
-           !(silence_reversible_ && slots::NeverRestarts(*kept.spec));
+  if (IsOfJob(kept)) return IsOfThisRun(service_, kept) && !slots::NeverRestarts(*kept.spec);
   return tools_.restarts.ShouldRestart(kept) && !HasSuccessor(view_, service_, kept);
 }
 
@@ -140,7 +134,7 @@ bool StandbyRules::IsReplaceable(const Task& kept) {
 // unreachable at once (a mass loss), that requires the leader to reach some other node. Otherwise
 // the leader itself may be cut off, and a standby on its machine would serve no clients.
 bool StandbyRules::MayGiveUp(const Task& kept) {
-  if (!silence_reversible_ || !slots::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id))) return true;
+  if (!slots::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id))) return true;
   if (!reaches_other_nodes_.has_value()) {
     int managers = 0;
     reaches_other_nodes_ = AnyReadyNode(view_, [&managers](const pb::Node& node) {
@@ -155,7 +149,7 @@ bool StandbyRules::HasEligibleNode() {
     const constraint::Eligibility eligibility(service_, view_);
     // A service with stored data counts as having no eligible node, because only the scheduler
     // could tell whether another node has that data.
-    const bool is_tied = silence_reversible_ && tools_.data.HasData(service_.spec(), view_);
+    const bool is_tied = tools_.data.HasData(service_.spec(), view_);
     has_eligible_node_ = !is_tied && AnyReadyNode(view_, [&eligibility](const pb::Node& node) {
       return node.spec().availability() == pb::NodeSpec::ACTIVE && eligibility.Allows(node) &&
              eligibility.CanRun(node);

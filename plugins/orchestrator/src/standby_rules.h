@@ -59,7 +59,6 @@ class StandbyRules {
   Tools& tools_;
   const pb::Service& service_;
   const View& view_;
-  const bool silence_reversible_;
   std::optional<WallTime> deadline_;
   // Computing either value reads all nodes, so each is computed when it is first needed.
   std::optional<bool> reaches_other_nodes_;

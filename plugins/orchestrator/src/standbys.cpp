@@ -124,9 +124,7 @@ void Standbys::Write(const ServicePtr& service, std::vector<StandbyStep> steps,
       if (step.kind != StandbyStep::Kind::kPromote || !task || slots::IsStandby(*task) ||
           task->desired_state != pb::READY)
         continue;
-      if (!IsOfJob(*task) && tools_.restarts.UsesAttempt(*step.kept))
-        tools_.restarts.Record(*task, tools_.context.Now());
-      tools_.restarts.StartLater(id, task->id, tools_.restarts.DelayAfterSilence(*step.kept),
+      tools_.restarts.StartLater(id, task->id, RestartSupervisor::DelayAfterSilence(*step.kept),
                                  step.kept);
     }
     ReviewSoon(id, status.ok() ? Duration::zero() : kReviewRetry);

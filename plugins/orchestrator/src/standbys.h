@@ -25,7 +25,7 @@ class Standbys {
   void OnTask(const Task& task);
   void OnNode(const pb::Node& node, bool removed, const View& view);
   void OnService(const std::string& service_id) { ReviewSoon(service_id); }
-  // A leader of an earlier release leaves the standby label on a task that has taken over its slot.
+  // A leading Docker Engine leaves the standby label on a task that has taken over its slot.
   // That slot would seem empty, so call this before any other work on services.
   void ReviewAll();
 

@@ -4,16 +4,11 @@
 #include <utility>
 
 #include "automation/successor.h"
-#include "defaults/defaults.h"
 #include "service/up_to_date.h"
 #include "slots/handover.h"
 
 namespace swarm::orchestrator {
 namespace {
-
-bool RestartsTheSameTask(const Reader& reader) {
-  return defaults::RestartsTheSameTask(defaults::DefaultsOf(reader));
-}
 
 bool IsOfEarlierVersion(const Task& task, const Task& other) {
   return task.has_spec_version && other.has_spec_version && task.spec_version < other.spec_version;
@@ -53,8 +48,7 @@ bool HasUpToDateSuccessor(const pb::Service& service, const Task& task, const Re
 }  // namespace
 
 bool KeepsItsVersion(const pb::Service& service, const Task& task, const Reader& reader) {
-  if (IsOfJob(task) || services::IsOfCurrentVersion(service, task) || !RestartsTheSameTask(reader))
-    return false;
+  if (IsOfJob(task) || services::IsOfCurrentVersion(service, task)) return false;
   // A new registry login alone does not make a running task outdated, so a restart may use that
   // login.
   Task running = task;
@@ -83,7 +77,7 @@ std::shared_ptr<Task> RestartOf(const Task& last, const SharedParts& current, st
     same->desired_state = task->desired_state;
     task = std::move(same);
   }
-  automation::KeepHostname(last, reader, task.get());
+  automation::KeepHostname(last, task.get());
   return task;
 }
 
@@ -93,13 +87,12 @@ bool KeepsHostnames(const pb::ServiceSpec& spec, const service_data::Catalog& da
   const auto is_data = [](const pb::Mount& mount) {
     return mount.type() == pb::Mount::VOLUME && !mount.readonly();
   };
-  return RestartsTheSameTask(reader) &&
-         (std::ranges::any_of(spec.task().container().mounts(), is_data) ||
-          data.HasData(spec, reader));
+  return std::ranges::any_of(spec.task().container().mounts(), is_data) ||
+         data.HasData(spec, reader);
 }
 
 bool ServesUntil(const Task& old, const Task& next, const Reader& reader) {
-  if (!IsOfEarlierVersion(old, next) || !RestartsTheSameTask(reader)) return false;
+  if (!IsOfEarlierVersion(old, next)) return false;
   const ServicePtr service = reader.Get<pb::Service>(old.service_id);
   return service && IsUpToDate(*service, next, reader) && !HasTakenOver(*service, next) &&
          KeepsItsVersion(*service, old, reader);

@@ -4,9 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "service/limits.h"
-#include "slots/standbys.h"
 #include "swarm/times.h"
 
 namespace swarm::orchestrator {
@@ -22,8 +20,7 @@ bool IsDeployedAgain(const pb::Service& service, const Task& last, const Reader&
          service.spec_version().index() != last.spec_version &&
          service.meta().version().index() > last.version &&
          ToWallTime(service.meta().updated_at()) > now - kRecentWrite &&
-         IsUpToDate(service, last, reader) &&
-         slots::IsSilenceReversible(defaults::DefaultsOf(reader));
+         IsUpToDate(service, last, reader);
 }
 
 }  // namespace

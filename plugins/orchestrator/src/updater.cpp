@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/canonical_bytes.h"
-#include "defaults/defaults.h"
 #include "jobs/completion.h"
 #include "reasons/node_shutdown.h"
 #include "reasons/readiness.h"
@@ -480,12 +479,11 @@ void Updater::FollowPlacement(const Task& task) {
   } else if (FindsNoNode(task)) {
     if (!own) additional_.insert(task.id);
     const auto awaited = waiting_.find(task.id);
-    const bool patient = defaults::WaitsForSuccessors(defaults::DefaultsOf(cluster_.get()));
     // A slot whose new task has lost its node stays busy until the new version serves elsewhere.
     const bool is_on_trial =
         !version_runs_ && AnyAttempt(*tools_.context.Read(), SlotOf(task), HasHadNode);
-    if (awaited != waiting_.end() && !awaited->second->start_first &&
-        !(patient && (awaited->second->old_stays || is_on_trial))) {
+    if (awaited != waiting_.end() && !awaited->second->start_first && !awaited->second->old_stays &&
+        !is_on_trial) {
       (additional_.contains(task.id) ? skippable_ : blocked_).insert(task.id);
     }
   }
@@ -720,8 +718,7 @@ void Updater::Pause(pb::UpdateStatus::UpdateState state, std::string message) {
 }
 
 void Updater::AllDone() {
-  if (defaults::WaitsForSuccessors(defaults::DefaultsOf(cluster_.get())) &&
-      reasons::EndsWhenHealthy(service_->spec().task(), config_))
+  if (reasons::EndsWhenHealthy(service_->spec().task(), config_))
     return Later(Duration::zero(), &Updater::MonitoringOver);
   const Duration longer = delay_ + Duration(std::chrono::seconds(1));
   Later(delay_ >= monitor_ ? longer : monitor_, &Updater::MonitoringOver);

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "reasons/readiness.h"
 #include "updater.h"
 
@@ -104,8 +103,7 @@ std::size_t Updater::SlotsOnTrial() {
 // Returns how long to wait after the first updated slot before going on. Without a health check, a
 // task that crashes at its start is briefly reported as running.
 Duration Updater::RestOfProbation() {
-  if (pending_.empty() || ToleratesFailures() || reasons::HasHealthCheck(service_->spec().task()) ||
-      !defaults::WaitsForSuccessors(defaults::DefaultsOf(cluster_.get())))
+  if (pending_.empty() || ToleratesFailures() || reasons::HasHealthCheck(service_->spec().task()))
     return Duration::zero();
   const SteadyTime now = tools_.context.SteadyNow();
   if (!first_done_at_) first_done_at_ = now;

@@ -314,9 +314,6 @@ TEST_F(EnforcerTest, AGlobalTaskWhoseNodeDoesNotMatchAnyMoreIsNotReplaced) {
 }
 
 TEST_F(EnforcerTest, ATaskThatItsNodeWouldStartWithoutItsImageIsRejected) {
-  world_.AddCluster([](pb::Cluster& cluster) {
-    (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.version"] = "2";
-  });
   AddNode();
   const auto container = [](pb::TaskSpec& spec) { spec.mutable_container()->add_args("rm"); };
   AddTask("on-its-way", pb::RUNNING, pb::ASSIGNED, container);

@@ -182,16 +182,17 @@ TEST_F(GlobalTest, AFailedTaskIsRestartedOnItsNode) {
   EXPECT_EQ(world_.Wanted("agent")[0]->desired_state, pb::RUNNING);
 }
 
-// Pinned by SwarmKit.
-TEST_F(GlobalTest, WhatIsNotRestartedComesBackOnlyWithANewSpec) {
+// SwarmKit needs a changed specification for this.
+TEST_F(GlobalTest, AFailedTaskThatIsNotRestartedComesBackWithTheNextDeployment) {
   world_.AddNode("n1");
   StartOrchestrator(world_);
   AddGlobal("agent", [](pb::Service& s) { PolicyOf(s).set_condition(pb::RestartPolicy::NONE); });
   Fail("n1");
-  world_.UpdateService("agent", [](pb::ServiceSpec&) {});
+  world_.Stop();
+  StartOrchestrator(world_);
   world_.sim().RunFor(10s);
   EXPECT_EQ(Nodes(), Counts{});
-  world_.UpdateService("agent", [](pb::ServiceSpec& s) { s.mutable_task()->set_force_update(1); });
+  world_.UpdateService("agent", [](pb::ServiceSpec&) {});
   world_.sim().RunFor(10s);
   EXPECT_EQ(Nodes(), (Counts{{"n1", 1}}));
 }
@@ -323,11 +324,6 @@ TEST_F(GlobalTest, NodesWithoutItsExecutorAreLeftOut) {
         "process";
   });
   EXPECT_EQ(Nodes("image"), (Counts{{"engine", 1}}));
-  EXPECT_EQ(Nodes("command"), (Counts{{"engine", 1}, {"plain", 1}}));
-  EXPECT_EQ(Nodes("asks"), (Counts{{"plain", 1}}));
-  world_.AddCluster([](pb::Cluster& cluster) {
-    (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.version"] = "2";
-  });
   EXPECT_EQ(Nodes("command"), (Counts{{"engine", 1}}));
   EXPECT_EQ(Nodes("asks"), (Counts{{"plain", 1}}));
 }

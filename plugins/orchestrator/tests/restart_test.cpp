@@ -1,6 +1,5 @@
 #include <gtest/gtest.h>
 
-#include "defaults/defaults.h"
 #include "orchestrator_world.h"
 
 namespace swarm::orchestrator {
@@ -197,8 +196,7 @@ TEST_F(RestartTest, WhenItsNodeIsLostNobodyWaitsForTheOldTask) {
   EXPECT_EQ(Only()->desired_state, pb::RUNNING);
 }
 
-TEST_F(RestartTest, WithVersion3TheTimeUntilANodeIsDownCountsTowardsTheDelay) {
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
+TEST_F(RestartTest, TheTimeUntilANodeIsDownCountsTowardsTheDelay) {
   world_.AddNode("n1");
   Make([](pb::RestartPolicy& policy) { policy.mutable_delay()->set_seconds(7); });
   world_.EditTask(Only()->id, [](Task& task) {
@@ -261,7 +259,8 @@ TEST_F(RestartTest, AReplacementOnANodeThatIsLostTooDoesNotWaitForTwoDelays) {
     world_.EditNode(node, [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::DOWN); });
   }
   EXPECT_EQ(Only()->node_id, "");
-  world_.sim().RunFor(10s);
+  // The other 5 s of the delay count as having passed before the node was down.
+  world_.sim().RunFor(5s);
   EXPECT_EQ(Only()->desired_state, pb::READY);
   world_.sim().RunFor(1s);
   EXPECT_EQ(Only()->desired_state, pb::RUNNING);

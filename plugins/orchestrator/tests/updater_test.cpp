@@ -6,7 +6,6 @@
 #include <string>
 #include <tuple>
 
-#include "defaults/defaults.h"
 #include "orchestrator_world.h"
 #include "reasons/readiness.h"
 
@@ -370,7 +369,6 @@ TEST_F(UpdaterTest, AFailureAfterTheMonitoringPeriodDoesNotCount) {
 }
 
 TEST_F(UpdaterTest, AHealthCheckEndsTheUpdateUnlessTheUserAsksForMonitoring) {
-  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   world_.RunTasks();
   Make(2);
   const auto ends_at_once = [this](const std::string& image, const pb::UpdateConfig& config,
@@ -531,8 +529,8 @@ TEST_F(UpdaterTest, WhatIsOnItsWayTakesOverBeforeItsSlotsTurn) {
   EXPECT_EQ(wanted, (std::map<std::uint64_t, int>{{1, 2}, {2, 1}}));
 }
 
-// The old task fails while the new one waits for a node: one successor is enough.
-TEST_F(UpdaterTest, AnOldTaskThatFailsIsNotRestartedBesideItsSuccessor) {
+// The successor may never start, so the old version has to serve meanwhile.
+TEST_F(UpdaterTest, AnOldTaskThatFailsIsRestartedUntilItsSuccessorRuns) {
   Make(0);
   world_.UpdateService("web", [](pb::ServiceSpec& spec) {
     spec.mutable_replicated()->set_replicas(1);
@@ -546,10 +544,16 @@ TEST_F(UpdaterTest, AnOldTaskThatFailsIsNotRestartedBesideItsSuccessor) {
   ASSERT_EQ(world_.Wanted("web").size(), 2u);
   world_.SetState(old, pb::FAILED);
   world_.sim().RunFor(10s);
-  ASSERT_EQ(world_.Wanted("web").size(), 1u);
-  EXPECT_EQ(world_.Wanted("web")[0]->desired_state, pb::RUNNING);
-  world_.SetState(world_.Wanted("web")[0]->id, pb::RUNNING);
+  std::map<std::string, std::string> ids_by_image;
+  for (const TaskPtr& task : world_.Wanted("web")) {
+    EXPECT_EQ(task->desired_state, pb::RUNNING);
+    EXPECT_TRUE(ids_by_image.emplace(task->spec->container().image(), task->id).second);
+  }
+  ASSERT_EQ(ids_by_image.size(), 2u);
+  world_.SetState(ids_by_image.at("image"), pb::RUNNING);
+  world_.SetState(ids_by_image.at("new"), pb::RUNNING);
   EXPECT_TRUE(Reaches(pb::UpdateStatus::COMPLETED));
+  EXPECT_EQ(world_.Wanted("web").size(), 1u);
   EXPECT_EQ(WithImage("new"), 1u);
 }
 

@@ -1,5 +1,6 @@
 // Standing for election, voting, winning.
 #include <algorithm>
+#include <utility>
 
 #include "core/invariant.h"
 #include "core/raft.h"
@@ -34,11 +35,23 @@ void Raft::SuspectLeader() {
   if (role_ == Role::kPreCandidate) suspicion_ticks_ = options_.election_ticks / 2;
 }
 
-void Raft::Stand(CampaignKind kind) {
-  if (!fault_.empty() || role_ == Role::kLeader || !Promotable()) return;
+bool Raft::MayStand() const {
+  if (!fault_.empty() || role_ == Role::kLeader || !Promotable()) return false;
   // Who may vote is about to change: an election by the old rule could make a second leader.
-  if (HasUnappliedConfChange()) return;
+  return !HasUnappliedConfChange();
+}
+
+void Raft::Stand(CampaignKind kind) {
+  if (!MayStand()) return;
+  leased_.clear();
   StartCampaign(kind);
+}
+
+// etcd's library answers pre-votes even if it sends none itself.
+void Raft::StandEarly(std::vector<RaftId> leased) {
+  if (role_ == Role::kCandidate || leaderless_terms_ > 1 || !MayStand()) return;
+  leased_ = std::move(leased);
+  StartCampaign(CampaignKind::kPreVote);
 }
 
 void Raft::StartCampaign(CampaignKind kind) {
@@ -72,7 +85,8 @@ void Raft::AskForVote(RaftId voter, CampaignKind kind) {
                   .term = asked,
                   .log_term = last.term,
                   .index = last.index};
-  if (kind == CampaignKind::kTransfer) request.context = kCampaignTransfer;
+  if (kind == CampaignKind::kTransfer || std::ranges::contains(leased_, voter))
+    request.context = kCampaignTransfer;
   Send(std::move(request));
 }
 

@@ -104,6 +104,12 @@ class Raft {
 
   // Stands for election, if it may.
   void Campaign();
+  // Whether Campaign would stand.
+  bool MayStand() const;
+  // Asks for pre-votes, also without pre_vote, and stands if a majority agrees. The members in
+  // `leased` are told to answer even if they hold to a leader, as in a transfer. Does nothing for a
+  // candidate, or after an election has failed: slow members need the whole timeout.
+  void StandEarly(std::vector<RaftId> leased);
   // Leadership is to go to `to`, which is told as soon as it has the whole log. Proposals are
   // dropped until then, or until an election timeout has passed in vain.
   void TransferLeadership(RaftId to);
@@ -138,6 +144,8 @@ class Raft {
   Role role() const { return role_; }
   RaftId leader() const { return leader_; }
   RaftId transferee() const { return transferee_; }
+  // Of a member that does not lead: the ticks since it last heard of a leader or an election.
+  int silent_ticks() const { return election_elapsed_; }
   bool voter() const { return group_.configuration().voters.Contains(id()); }
   const Log& log() const { return log_; }
   const Configuration& configuration() const { return group_.configuration(); }
@@ -238,6 +246,7 @@ class Raft {
   RaftId leader_;
   Role role_ = Role::kFollower;
   std::map<RaftId, bool> votes_;
+  std::vector<RaftId> leased_;  // as in StandEarly, for the present campaign
 
   int election_elapsed_ = 0;  // ticks since the leader, or the last election, was heard of
   int heartbeat_elapsed_ = 0;

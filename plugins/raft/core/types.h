@@ -77,7 +77,7 @@ struct Snapshot {
   ConfState conf_state;
   Payload data;
   // The voters that the data lists, in order; empty: unknown. They count, because Docker Engines
-  // and release 0.1.0 write the members of a later time into `conf_state` when they send it.
+  // write the members of a later time into `conf_state` when they send it.
   std::vector<RaftId> listed{};
 };
 

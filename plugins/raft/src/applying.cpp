@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "cluster_object.h"
-#include "defaults/defaults.h"
 #include "driver.h"
 #include "swarm/store_errors.h"
 
@@ -61,7 +60,6 @@ void Driver::Apply(const std::vector<Entry>& entries) {
 }
 
 void Driver::UseCluster(const docker::swarmkit::v1::Cluster& cluster, Index since) {
-  defaults_ = defaults::DefaultsOf(&cluster);
   disk_.UseRules(SnapshotRulesOf(cluster));
   timing_.SetProfile(ProfileOf(cluster), since);
 }

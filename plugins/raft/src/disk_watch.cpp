@@ -45,6 +45,8 @@ Duration DiskWatch::pending() const {
   return writes_.begun ? clock_.SteadyNow() - *writes_.begun : Duration();
 }
 
+bool DiskWatch::healthy() const { return !is_stalled_ && !is_slow_ && pending() < kSlowWrite; }
+
 void DiskWatch::Wake() {
   if (timer_ == nullptr) timer_ = loop_.After(kDiskCheckPause, [this] { Check(); });
 }

@@ -26,6 +26,8 @@ class DiskWatch {
   void EndWrite();
   // [any] For how long the present write has lasted. Zero if there is none.
   Duration pending() const;
+  // Returns whether the disk is neither stalled nor slow, and the present write is not slow either.
+  bool healthy() const;
 
   // Call it when a write was requested. The watch sleeps while the disk is idle and healthy.
   void Wake();

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include "cluster_object.h"
@@ -18,6 +19,8 @@ constexpr Duration kProbePause = std::chrono::seconds(1);
 // As SwarmKit has it: the longest a change may take, and how often that is acted on.
 constexpr std::int64_t kStuckMs = 30'000;
 constexpr Duration kStuckPause = std::chrono::minutes(1);
+// A manager whose store has been busy with one change for this long does not seek the leadership.
+constexpr std::int64_t kBusyMs = 1'000;
 // A leader's write may take so many election timeouts, and so many times what the others need.
 constexpr int kStallFactor = 3;
 // A busy disk has shorter pauses, however short the election timeout is.
@@ -40,6 +43,7 @@ Driver::Driver(Runtime& runtime, MemberOptions options, Logger log, Function<voi
       loop_(runtime.NewLoop("raft", LoopKind::kShared)),
       timing_(options_, log_, loop_),
       watch_(runtime.clock(), loop_, [this](const Status& why) { SuspectLeader(why); }),
+      succession_(options_, timing_.tick(), log_, loop_, [this] { return CanLead(); }),
       random_(runtime.NewRandom()),
       ids_(runtime.clock().Now()),
       disk_(runtime, options_.log, log_, loop_, *this, *options_.metrics, options_.conditions) {}
@@ -117,6 +121,7 @@ void Driver::Tick() {
   if (core_->leader() != kNobody || disk_.pending() < timing_.tick()) core_->Tick();
   LeaveIfStuck();
   LeaveIfDiskStalls();
+  succession_.Tick(*core_, *transport_);
   Turn();
   // Nobody has taken over in time.
   if (yielding_ && core_->transferee() == kNobody) {
@@ -197,7 +202,9 @@ void Driver::LeaveIfDiskStalls() {
 void Driver::Receive(Message message) {
   if (message.type == MessageType::kAppend && disk_.pending() > kLongestBacklog) return;
   WithCore([this, message = std::move(message)]() mutable {
-    if (!removed_ && !failed_) core_->Step(std::move(message));
+    if (removed_ || failed_) return;
+    succession_.OnMessage(message);
+    core_->Step(std::move(message));
   });
 }
 
@@ -366,14 +373,33 @@ void Driver::Fail(const Status& why) {
   fatal_(why.WithContext("consensus raft in " + options_.log.storage.directory));
 }
 
+void Driver::Volunteer(Function<bool()> willing) {
+  loop_->Post([this, willing = std::move(willing)]() mutable { willing_ = std::move(willing); });
+}
+
+void Driver::Withdraw(Function<void()> done) {
+  loop_->Post([this, done = std::move(done)]() mutable {
+    willing_ = nullptr;
+    done();
+  });
+}
+
+// Each reason to hand over is also a reason here, or the leadership would go back and forth.
+bool Driver::CanLead() {
+  if (ending_ || removed_ || failed_ || !disk_.healthy() || state_->BusyMs() >= kBusyMs)
+    return false;
+  return willing_ && willing_();
+}
+
 std::optional<RaftId> Driver::Heir() const {
   std::optional<RaftId> heir;
-  std::pair<Index, bool> best;
+  std::tuple<bool, Index, bool> best;
   const std::vector<RaftId> silent = table_.Silent();
   for (const auto& [id, progress] : core_->members()) {
     if (id == core_->id() || progress.learner() || std::ranges::count(silent, id) > 0) continue;
     // The core forgets who was active after each election timeout, so that only breaks ties.
-    const std::pair rank(progress.match(), progress.recently_active());
+    const std::tuple rank(succession_.Prefers(id, progress.match()), progress.match(),
+                          progress.recently_active());
     if (heir && rank <= best) continue;
     heir = id;
     best = rank;

@@ -21,6 +21,7 @@
 #include "member_disk.h"
 #include "member_table.h"
 #include "options.h"
+#include "succession.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
@@ -60,6 +61,11 @@ class Driver final : private MemberDisk::Owner {
     disk_.UseKey(std::move(key), std::move(done));
   }
 
+  // [any] From now on, this member seeks the leadership of a group with foreign members whenever
+  // `willing` returns true. `willing` runs on the loop, and so does `done`, once `willing` is gone.
+  void Volunteer(Function<bool()> willing);
+  void Withdraw(Function<void()> done);
+
   // [any] A message of a peer, well formed and for this member.
   void Receive(Message message);
   const MemberTable& table() const { return table_; }
@@ -70,8 +76,6 @@ class Driver final : private MemberDisk::Owner {
   // `by`: the member that says so, or kNobody if it is certain.
   void ReportRemoved(RaftId by = kNobody);
   void ReportOtherLog(const Status& refusal);
-  // Which set of defaults the cluster has.
-  int defaults() const { return defaults_; }
 
   // [any] Puts a change of the group into the log and waits until it is applied here. One at a
   // time. Unknown with SwarmKit's text when this member does not lead.
@@ -137,6 +141,7 @@ class Driver final : private MemberDisk::Owner {
   void Say(std::vector<Message> messages);
   void SendSnapshot(Message message);
   void Break();
+  bool CanLead();
   std::optional<RaftId> Heir() const;
   void LeaveIfStuck();
   void LeaveIfDiskStalls();
@@ -182,7 +187,6 @@ class Driver final : private MemberDisk::Owner {
   consensus::Proposals proposals_;
   MemberTable table_;
   std::atomic<std::uint64_t> commit_{0};
-  std::atomic<int> defaults_{1};
   std::atomic<bool> ending_{false};  // nothing begins any more
   std::atomic<bool> stopping_{false};
   std::atomic<bool> failed_{false};
@@ -192,6 +196,8 @@ class Driver final : private MemberDisk::Owner {
   const std::shared_ptr<Loop> loop_;
   ElectionTiming timing_;
   LeaderWatch watch_;
+  Succession succession_;
+  Function<bool()> willing_;  // see Volunteer
   std::unique_ptr<Random> random_;
   consensus::RequestIds ids_;
   std::unique_ptr<Raft> core_;

@@ -10,8 +10,7 @@
 namespace swarm::raft {
 namespace {
 
-// In every release, the leader keeps this call open until the caller sends a message. LeaderWatch
-// never sends one.
+// The leader keeps this call open until the caller sends a message. LeaderWatch never sends one.
 constexpr char kWatchedCall[] = "/docker.swarmkit.v1.Raft/StreamRaftMessage";
 constexpr Duration kWatchCheckTimeout = std::chrono::seconds(2);
 // The minimum time between two successful connections.

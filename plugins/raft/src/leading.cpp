@@ -42,8 +42,8 @@ void Driver::OnSoftState(const SoftState& soft) {
   timing_.OnLeader();
 }
 
-// Until its first entry is committed, a Docker Engine or an earlier release fails the calls that it
-// is sent. A member that lags cannot tell, and does not wait.
+// Until its first entry is committed, a Docker Engine fails the calls that it is sent. A member
+// that lags cannot tell, and does not wait.
 bool Driver::LeaderStarts() const {
   const Log& log = core_->log();
   return log.Last().term == core_->term() && log.TermAt(log.committed()) != core_->term();

@@ -75,6 +75,8 @@ class MemberDisk {
   bool full() const { return retry_ != nullptr; }
   // For how long the present write of entries or of a vote has lasted. Zero if there is none.
   Duration pending() const { return watch_.pending(); }
+  // Returns whether the disk is neither full, stalled nor slow.
+  bool healthy() const { return !full() && watch_.healthy(); }
   const MemoryStorage& entries() const { return entries_; }
 
   // Call it when the store has got this entry. `group` is the membership from this entry on.

@@ -26,7 +26,7 @@ std::string Reachable(base::HostPort wanted, const std::string& remote_address) 
 }
 
 Status CheckHasEntry(const Result<LogIdentity>& log, Position entry, const std::string& original) {
-  // Docker Engines and earlier releases cannot tell.
+  // Docker Engines cannot tell.
   if (entry.index == Index() || log.status().code() == Code::kUnimplemented) return {};
   if (!log.ok()) return log.status().WithContext("asking for the log at the member's new address");
   if (Index(log->last_index()) >= entry.index && Term(log->last_term()) >= entry.term) return {};

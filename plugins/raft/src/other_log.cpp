@@ -86,8 +86,8 @@ void AreRunning(const std::shared_ptr<PeerParts>& parts,
   IdentifyLog(*parts, next.addr(),
               [parts, members = std::move(members), wanted, id = next.raft_id(),
                done = std::move(done)](const Result<LogIdentity>& answer) mutable {
-                // Docker Engines and earlier releases cannot report their ID. They count as
-                // running, because they may well belong to this group.
+                // Docker Engines cannot report their ID. They count as running,
+                // because they may well belong to this group.
                 const bool runs = answer.ok() ? answer->member_id() == id
                                               : answer.status().code() == Code::kUnimplemented;
                 AreRunning(parts, std::move(members), runs ? wanted - 1 : wanted, std::move(done));

@@ -112,7 +112,7 @@ class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
     if (done) done(std::move(outcome));
   }
 
-  // A peer from before there were streams.
+  // A Docker Engine from before SwarmKit had streams.
   void SendWhole() {
     pb::ProcessRaftMessageRequest request;
     *request.mutable_message() = pieces_.Whole();

@@ -56,6 +56,10 @@ class RaftConsensus final : public Instance, public Consensus {
   void ReadLog(Index from, Index to,
                Function<void(Result<std::vector<CommittedEntry>>)> done) noexcept override;
 
+  // As in Driver.
+  void Volunteer(Function<bool()> willing) { driver_->Volunteer(std::move(willing)); }
+  void Withdraw(Function<void()> done) { driver_->Withdraw(std::move(done)); }
+
   // Both are null for a member that stays alone.
   const std::shared_ptr<MembershipService>& membership() const { return membership_; }
   const std::shared_ptr<ProfileKeeper>& profile_keeper() const { return keeper_; }

@@ -17,7 +17,6 @@ namespace {
 namespace pb = ::docker::swarmkit::v1;
 
 constexpr Duration kSenderDialBack = std::chrono::seconds(2);
-constexpr Duration kFormerLeaderMemory = std::chrono::minutes(1);
 // Reading a larger frame takes too long for the thread of all connections.
 constexpr std::size_t kLargeFrame = 64 << 10;
 constexpr std::ptrdiff_t kParsedAtOnce = 4 << 20;
@@ -155,8 +154,7 @@ auto ReplyWith(UnaryReply reply) {
 Receiver::Receiver(Runtime& runtime, std::shared_ptr<Driver> driver,
                    std::shared_ptr<RpcTransport> transport,
                    std::shared_ptr<MembershipService> membership)
-    : clock_(runtime.clock()),
-      driver_(std::move(driver)),
+    : driver_(std::move(driver)),
       transport_(std::move(transport)),
       membership_(std::move(membership)),
       aside_(runtime.NewLoop("raft-receiver", LoopKind::kBlocking)) {}
@@ -254,8 +252,11 @@ void Receiver::Process(const CallContext& context, raftpb::Message wire,
                        Function<void(Status)> done) {
   const MemberTable& table = driver_->table();
   const RaftId from(wire.from());
-  if (RaftId(wire.to()) != table.self() && table.log_id() != 0 && !table.IsMember(from))
-    return done(AnswerFormerGroup(wire));
+  if (RaftId(wire.to()) != table.self() && table.log_id() != 0 && !table.IsMember(from)) {
+    Status refusal = OtherLog(table.AddressOf(table.self()));
+    driver_->ReportOtherLog(refusal);
+    return done(std::move(refusal));
+  }
   if (table.IsRemoved(from)) return done(MemberRemoved());
   // The sender would take an OK for a sign that the other member lives.
   if (RaftId(wire.to()) != table.self() && table.self() != kNobody) {
@@ -281,21 +282,6 @@ void Receiver::Process(const CallContext& context, raftpb::Message wire,
   driver_->ReportHeard(from);
   driver_->Receive(*std::move(message));
   done(Status::Ok());
-}
-
-// Before the defaults of version 3, managers that a forced new cluster has left out return by
-// themselves, as in SwarmKit. But not while they are a group that works.
-Status Receiver::AnswerFormerGroup(const raftpb::Message& wire) {
-  const MemberTable& table = driver_->table();
-  const SteadyTime now = clock_.SteadyNow();
-  if (wire.type() == raftpb::MsgHeartbeat) former_group_works_until_ = now + kFormerLeaderMemory;
-  const bool stands = wire.type() == raftpb::MsgPreVote || wire.type() == raftpb::MsgVote;
-  if (stands && driver_->defaults() < 3 && table.IsRemoved(RaftId(wire.from())) &&
-      now >= former_group_works_until_.load())
-    return MemberRemoved();
-  Status refusal = OtherLog(table.AddressOf(table.self()));
-  driver_->ReportOtherLog(refusal);
-  return refusal;
 }
 
 // A candidate that cannot be reached could win, and then lead nobody.

@@ -1,7 +1,6 @@
 // What other managers call: raft's messages, addresses, joining and leaving.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -29,11 +28,8 @@ class Receiver : public std::enable_shared_from_this<Receiver> {
   void Aside(Function<void()> work) { aside_->Post(std::move(work)); }
 
  private:
-  Status AnswerFormerGroup(const raftpb::Message& wire);
   void AfterDialBack(Message vote, Function<void(Status)> done);
 
-  const Clock& clock_;
-  std::atomic<SteadyTime> former_group_works_until_{};
   const std::shared_ptr<Driver> driver_;
   const std::shared_ptr<RpcTransport> transport_;
   const std::shared_ptr<MembershipService> membership_;

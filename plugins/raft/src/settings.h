@@ -10,7 +10,7 @@ inline constexpr SettingDescriptor kSettings[] = {
     {"election_timeout", SettingType::kDuration, "1s",
      "Time without a message from the leader after which the managers elect a new one. Heartbeats "
      "are sent ten times as often. Set the same value on all managers. A group that contains "
-     "Docker Engines uses 10s instead",
+     "Docker Engines waits at least 3s",
      100'000'000, 600'000'000'000},
     {"pre_vote", SettingType::kBool, "true",
      "Ask the other managers whether an election can be won before starting one. false: always use "

@@ -14,15 +14,15 @@ swarm_add_variant(raft_scripts_test raft_etcd_scripts_test plugins/raft/tests/wi
 set_tests_properties(raft_etcd_scripts_test PROPERTIES SKIP_RETURN_CODE 77)
 set_property(TEST raft_scripts_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-GivenScripts.*)
 
-# Whole groups, with the variants that only tests may have.
-swarm_add_test(raft_simulation_test LABEL simulation TIMEOUT 36000
+# Whole groups, with the variants that only tests may have. They cannot be linked beside the plugin's core.
+swarm_add_test(raft_simulation_test ALONE LABEL simulation TIMEOUT 36000
   SOURCES simulation/oracle.cpp simulation/profiles.cpp simulation/sim_member.cpp simulation/simulation.cpp
           simulation/simulation_test.cpp simulation/steps.cpp simulation/suspicions.cpp
   LINK swarm_raft_core_variants)
 swarm_optimise_for_tests(raft_simulation_test swarm_raft_core_variants)
 
 # Single rules.
-swarm_add_test(raft_core_test LABEL unit
+swarm_add_test(raft_core_test ALONE LABEL unit
   SOURCES group_test.cpp patched_snapshot_test.cpp replication_test.cpp timing_test.cpp voting_test.cpp
   LINK swarm_raft_core_variants)
 
@@ -35,7 +35,7 @@ swarm_add_test(raft_transport_test LABEL unit
 swarm_add_test(raft_member_disk_test LABEL unit SOURCES member_disk_test.cpp LINK raft_lib)
 
 # The plugin: a member alone, as every consensus has to be.
-swarm_add_test(raft_conformance_test LABEL conformance
+swarm_add_test(raft_conformance_test LABEL conformance CASES */ConsensusSuite.* */ConsensusDurabilitySuite.*
   SOURCES conformance_test.cpp LINK raft_lib swarm_consensus_conformance)
 
 swarm_add_test(raft_single_test LABEL unit
@@ -51,12 +51,12 @@ swarm_add_test(raft_profile_test LABEL unit
   SOURCES profile_test.cpp LINK raft_lib swarm_core_internal swarm_fakes)
 
 # Whole groups of the plugin on virtual machines.
-swarm_add_test(raft_group_test LABEL simulation
+swarm_add_test(raft_group_test LABEL simulation CASES */ConsensusGroupSuite.*
   SOURCES group/conformance_test.cpp group/group_rig.cpp group/group_test.cpp
           group/copied_disk_test.cpp group/other_log_test.cpp group/sick_disk_test.cpp receiver_test.cpp
   LINK raft_lib swarm_core_internal swarm_consensus_conformance)
 swarm_add_test(raft_group_profile_test LABEL simulation
-  SOURCES group/group_rig.cpp group/profile_test.cpp
+  SOURCES group/group_rig.cpp group/profile_test.cpp group/succession_test.cpp
   LINK raft_lib swarm_core_internal swarm_consensus_conformance)
 swarm_add_test(raft_chaos_test LABEL simulation TIMEOUT 36000
   SOURCES group/chaos_test.cpp group/group_rig.cpp

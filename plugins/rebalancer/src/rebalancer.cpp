@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "automation/min_defaults.h"
 #include "automation/successor.h"
 #include "base/task_times.h"
 #include "project/labels.h"
@@ -114,12 +113,11 @@ bool Rebalancer::IsEnabledFor(const pb::Service& service) const {
 void Rebalancer::BeginSearch() {
   search_ = std::make_unique<Search>();
   search_->view = context_.Read();
-  const bool acts = automation::HasDefaults(search_->view.get(), options_.min_defaults);
   (void)search_->view->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
-    if (acts && (IsEnabledFor(service) || project::HasNodeLabel(service.spec())))
+    if (IsEnabledFor(service) || project::HasNodeLabel(service.spec()))
       search_->services.push_back(service.id());
-    return acts;
+    return true;
   });
   if (!search_->services.empty()) {
     search_->leaving = WithFailing(Leaving(), *search_->view);
@@ -309,7 +307,7 @@ void Rebalancer::BeginMove(const Proposal& proposal, bool returns) {
         if (!serves || !service || !(returns ? MayReturn : MayMove)(*service, wall))
           return Status::Ok();
         auto next = Successor(*service, *old, tasks.new_id, tasks.node_id, pace.start_first, wall);
-        automation::KeepHostname(*old, tx, next.get());
+        automation::KeepHostname(*old, next.get());
         SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(next)));
         *made = true;
         return Status::Ok();

@@ -27,7 +27,6 @@ struct Options {
   Duration patience{};           // how long a new task may take to start
   std::uint64_t difference = 2;  // see Rules::difference
   const constraint::PlacementAffinity* affinity = nullptr;
-  int min_defaults = 1;
   bool only_labelled = false;
 };
 

@@ -104,6 +104,7 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
     services_[name] = service;
   } else {
     services_.erase(name);
+    restarted_by_.erase(name);
   }
   // The client that awaits this update returns before the next call of Assess.
   if (service && HasPassedItsUpdate(*service) && !failing_.contains(name)) unproven_.erase(name);
@@ -130,7 +131,6 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
       SameVersion(service->spec(), known->spec())) {
     if (restarts && !known->image_digest().empty() && !task_counts::IsJob(service->spec())) {
       restarted_by_[name] = user;
-      needs_digests_ = true;
     }
     known->set_id(service->id());
     known->set_version(service->spec_version().index());
@@ -222,7 +222,7 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
     if (unsaved_) superseded_.push_back(std::move(newest_));
   }
   newest_ = std::move(next);
-  has_rollout_ = needs_digests_ = false;
+  has_rollout_ = false;
   unsaved_ = true;
   written_at_.reset();
   health_ = Health::kUnderWay;
@@ -273,26 +273,6 @@ void Recorder::NoteMigrationNeeds(const rollout::MigrationNeeds& needs) {
     noted[name] = direct;
     unsaved_ = true;
   }
-}
-
-void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now) {
-  // Listing the images may have failed, so keep `restarted_by_` for the next call.
-  if (tags.by_tag.empty()) return;
-  const bool has_converged = number == newest_.number() && newest_.state() == Release::CONVERGED;
-  std::map<std::string, std::string> renewed;  // digests by name
-  for (auto& [name, service] : *newest_.mutable_services()) {
-    const auto tag =
-        tags.by_tag.find(rollout::FamiliarImage(service.spec().task().container().image()));
-    if (tag == tags.by_tag.end() || tag->second == service.image_digest()) continue;
-    if (service.image_digest().empty()) {
-      if (has_converged) service.set_image_digest(tag->second);
-      unsaved_ = unsaved_ || has_converged;
-    } else if (restarted_by_.contains(name)) {
-      renewed[name] = tag->second;
-    }
-  }
-  RecordNewDigests(renewed, now);
-  restarted_by_.clear();
 }
 
 void Recorder::AddPins(const std::map<std::string, std::string>& pins, WallTime now) {
@@ -362,7 +342,6 @@ void Recorder::AbandonPendingWrites() {
 void Recorder::SetState(Release::State state, const std::string& reason) {
   if (state == newest_.state() && reason == newest_.reason()) return;
   newest_.set_state(state);
-  needs_digests_ = needs_digests_ || state == Release::CONVERGED;
   newest_.set_reason(reason);
   unsaved_ = true;
 }

@@ -39,12 +39,8 @@ class Recorder {
            const std::string& reason = "the client has given up waiting");
   // Until End or the next release, the leader's rollout decides the outcome.
   void LeaveToRollout() { has_rollout_ = true; }
-  // Returns whether the newest release converged or a service was restarted since the last call.
-  bool TakeNeedOfDigests() { return std::exchange(needs_digests_, false); }
-  // Records the digests of the services' tags. A restart that gave a service a different image
-  // under the same tag becomes a release.
-  void AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now);
-  // Like AddDigests, for clusters whose leader pins tags. `pins` maps service names to digests.
+  // Records the digests of the services' tags, by service name. A restart that gave a service a
+  // different image under the same tag becomes a release.
   void AddPins(const std::map<std::string, std::string>& pins, WallTime now);
   // Updates the outcome. Call this after each call above and each change of a verdict. Returns true
   // if the outcome depends on a timeout, so that Assess must be called again soon.
@@ -81,8 +77,7 @@ class Recorder {
   std::vector<api::Release> superseded_;
   bool unsaved_ = false;
   bool has_rollout_ = false;
-  bool needs_digests_ = false;
-  // The user who restarted each service, by service name. AddDigests uses and clears the entries.
+  // The user who last restarted each service, by service name.
   std::map<std::string, std::string> restarted_by_;
   // The time of the newest release's last write, if this recorder saw that write.
   std::optional<WallTime> written_at_;

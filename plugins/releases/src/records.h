@@ -14,15 +14,8 @@ namespace swarm::releases {
 
 using services::HistoryKind;
 using services::kReleases;
+using services::kRollouts;
 using services::kVersions;
-
-// The key is kit::DerivedId of the stack's name.
-inline constexpr kit::Records<api::StoredRollout> kRollouts(
-    {.kind = "swarmd.rollout",
-     .prefix = "swarmd.rollout/",
-     .description = "Releases that are under way",
-     .secret = true,
-     .max_count = kit::kNoLimit});
 
 // Returns the stacks that have releases.
 std::set<std::string> RecordedStacks(const Reader& reader);

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "kit/caller.h"
 #include "records.h"
 #include "service/image_pins.h"
@@ -303,19 +302,12 @@ void Rollouts::FetchTagDigests(Function<void(rollout::TagDigests)> done) {
 
 void Rollouts::RecordDigests(Recorder& recorder) {
   const ViewPtr view = context_.Read();
-  if (defaults::RestartsTheSameTask(defaults::DefaultsOf(*view))) {
-    std::map<std::string, std::string> pins;
-    for (const auto& [name, service] : recorder.services()) {
-      std::string digest = services::PinnedDigestOf(*view, *service);
-      if (!digest.empty()) pins[name] = std::move(digest);
-    }
-    return recorder.AddPins(pins, context_.Now());
+  std::map<std::string, std::string> pins;
+  for (const auto& [name, service] : recorder.services()) {
+    std::string digest = services::PinnedDigestOf(*view, *service);
+    if (!digest.empty()) pins[name] = std::move(digest);
   }
-  if (!recorder.TakeNeedOfDigests()) return;
-  FetchTagDigests([this, stack = recorder.newest().stack(),
-                   number = recorder.newest().number()](const rollout::TagDigests& tags) {
-    parts_.recorder_of(stack).AddDigests(number, tags, context_.Now());
-  });
+  recorder.AddPins(pins, context_.Now());
 }
 
 }  // namespace swarm::releases

@@ -39,7 +39,7 @@ class Rollouts {
   bool WillWrite(const std::string& stack, const std::string& name);
   // Ends the stack's rollout, if it has one, because another client changes the stack.
   void Supersede(const std::string& stack);
-  // Gives the recorder the current image digests of its services, if it needs them.
+  // Gives the recorder the digests to which its services' tags are pinned.
   void RecordDigests(Recorder& recorder);
 
   Status Apply(const CallContext& call, const api::ApplyReleaseRequest& request, UnaryReply& reply);

@@ -94,7 +94,7 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
     : task_(std::move(task)),
       service_(service),
       volumes_(surroundings.volumes),
-      executor_(*task_->spec, task_->service_annotations.get(), surroundings.images_required),
+      executor_(*task_->spec, task_->service_annotations.get()),
       plugins_(PluginsOf(*task_)),
       reserved_(std::move(surroundings.reserved)) {
   const pb::Placement& placement = task_->spec->placement();

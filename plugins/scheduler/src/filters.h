@@ -50,7 +50,6 @@ struct Verdict {
 struct Surroundings {
   VolumeTable* volumes = nullptr;
   PluginFilters* plugins = nullptr;
-  bool images_required = false;         // see defaults::RequiresImages
   std::vector<std::string> reserved{};  // see constraint::Affinity
   const LoadedImages* images = nullptr;
 };

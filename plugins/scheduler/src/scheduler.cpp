@@ -43,10 +43,6 @@ void Scheduler::BeforeScan(const View& view) {
   if (const auto records = view.Find<pb::Resource>(By::OfKind(LoadedImages::kKind)); records.ok()) {
     for (const auto& record : *records) images_.Follow(*record, false);
   }
-  (void)view.FindMessages(Table::kCluster, By::All(), [this](const MessagePtr& message) {
-    OnCluster(static_cast<const pb::Cluster&>(*message));
-    return true;
-  });
   (void)view.FindMessages(Table::kVolume, By::All(), [this](const MessagePtr& message) {
     volumes_.Set(std::static_pointer_cast<const pb::Volume>(message));
     return true;
@@ -77,8 +73,6 @@ void Scheduler::Follow(const Commit& commit) {
       OnTask(event);
     } else if (event.table == Table::kNode) {
       OnNode(event);
-    } else if (event.table == Table::kCluster && event.change != Change::kRemove) {
-      OnCluster(static_cast<const pb::Cluster&>(*event.object));
     } else if (event.table == Table::kVolume) {
       OnVolume(event);
     } else if (event.table == Table::kResource) {
@@ -133,11 +127,6 @@ void Scheduler::OnNode(const Event& event) {
     nodes_.Set(node);
   }
   work_ = true;
-}
-
-void Scheduler::OnCluster(const pb::Cluster& cluster) {
-  const bool required = defaults::RequiresImages(&cluster);
-  if (std::exchange(images_required_, required) != required) rules_changed_ = work_ = true;
 }
 
 void Scheduler::OnServiceRemoved(const std::string& id) {

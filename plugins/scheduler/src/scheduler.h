@@ -53,7 +53,6 @@ class Scheduler final : public base::ScanningLogic {
 
   void OnTask(const Event& event);
   void OnNode(const Event& event);
-  void OnCluster(const pb::Cluster& cluster);
   void OnVolume(const Event& event);
   void OnServiceRemoved(const std::string& id);
   // Whether the task could have run elsewhere, so that its failure says something about the node.
@@ -67,7 +66,7 @@ class Scheduler final : public base::ScanningLogic {
   void Count(const TaskPtr& task, int sign);
   FailureKey FailureKeyOf(const Task& task);
   Surroundings surroundings(std::vector<std::string> reserved = {}) {
-    return {&volumes_, &filters_, images_required_, std::move(reserved), &images_};
+    return {&volumes_, &filters_, std::move(reserved), &images_};
   }
 
   // Also arranges to ask again, if no event would tell of a new answer.
@@ -159,7 +158,6 @@ class Scheduler final : public base::ScanningLogic {
   std::map<std::pair<std::string, std::uint64_t>, TaskPtr> leaving_;  // by service and slot
 
   LoadedImages images_{context_};
-  bool images_required_ = false;
   bool rules_changed_ = false;
   bool armed_ = false;
   bool writing_ = false;

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "scheduler.h"
 #include "slots/handover.h"
 
@@ -51,8 +50,6 @@ TaskPtr Scheduler::LenderOf(const Task& task, const Pipeline& pipeline, const Vi
   const TaskPtr old = RunningPredecessor(task, view);
   const NodeState* node = old ? nodes_.Find(old->node_id) : nullptr;
   if (!node) return nullptr;
-  if (StartsFirst(task, view) && !defaults::WaitsForSuccessors(defaults::DefaultsOf(view)))
-    return nullptr;
   bool fits = false;
   Without(old, [&] { fits = pipeline.Check(*node); });
   return fits ? old : nullptr;

@@ -189,6 +189,7 @@ TEST_F(FiltersTest, EnginesGetNothingThatTheyWouldIgnore) {
     engine.clear_labels();
     EXPECT_EQ(Judge(), Filter::kExecutor) << label;
     (*engine.mutable_labels())["swarm.executors"] = "docker";
+    (*engine.mutable_labels())["swarm.allow.by.docker"] = "none";
     const bool is_privilege = std::string_view(label) != "swarm.publish-address";
     EXPECT_EQ(Judge(), is_privilege ? Filter::kPermission : Filter::kNone) << label;
     (*engine.mutable_labels())["swarm.allow.by.docker"] = "*";

@@ -663,22 +663,17 @@ class MixedClusterTest : public SchedulerWorld {
     });
     AddTasks(id, 4, id);
   }
-  static void SetVersionTwo(pb::Cluster& cluster) {
-    (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.version"] = "2";
-  }
 };
 
-TEST_F(MixedClusterTest, ATaskWithoutACommandNeedsItsImage) {
+TEST_F(MixedClusterTest, ATaskWaitsForANodeThatRunsItsImage) {
   Start();
   AddNode("plain", "process");
   Deploy("image", false);
   EXPECT_THAT(Error("image0"),
               testing::StartsWith("no suitable node (no executor for images on 1 node); missing: a "
-                                  "default executor that runs images (set"));
+                                  "default executor that runs images (on an upgraded node"));
   AddNode("engine", "docker");
   EXPECT_EQ(PerNode("image"), (Placed{{"engine", 4}}));
-  Deploy("command", true);
-  EXPECT_EQ(PerNode("command"), (Placed{{"engine", 2}, {"plain", 2}}));
 }
 
 TEST_F(MixedClusterTest, AnOutsideExecutorCanSayThatItIgnoresImages) {
@@ -690,8 +685,7 @@ TEST_F(MixedClusterTest, AnOutsideExecutorCanSayThatItIgnoresImages) {
   EXPECT_EQ(PerNode("image"), Placed{});
 }
 
-TEST_F(MixedClusterTest, WithVersionTwoOnlyServicesThatAskRunAsProcesses) {
-  world_.AddCluster(SetVersionTwo);
+TEST_F(MixedClusterTest, OnlyServicesThatAskRunAsProcesses) {
   Start();
   AddNode("plain", "process,docker");
   AddNode("engine", "oci,process");
@@ -701,14 +695,6 @@ TEST_F(MixedClusterTest, WithVersionTwoOnlyServicesThatAskRunAsProcesses) {
   EXPECT_EQ(PerNode("asks"), (Placed{{"engine", 2}, {"plain", 2}}));
 }
 
-TEST_F(MixedClusterTest, TasksThatWaitFollowAChangeOfTheClustersVersion) {
-  Start();
-  Deploy("early", true);
-  world_.AddCluster(SetVersionTwo);
-  AddNode("plain", "process");
-  EXPECT_EQ(PerNode("early"), Placed{});
-}
-
 TEST_F(MixedClusterTest, WhatIsMissingIsNamedAfterSwarmKitsText) {
   Start();
   AddNode("plain", "process");
@@ -716,7 +702,8 @@ TEST_F(MixedClusterTest, WhatIsMissingIsNamedAfterSwarmKitsText) {
   EXPECT_THAT(Error("moon0"), testing::StartsWith("no suitable node (executor missing on 1 node); "
                                                   "missing: executor moon (add it to"));
   world_.AddService("web", 1, [](pb::Service& service) {
-    service.mutable_spec()->mutable_task()->mutable_container()->add_args("serve");
+    (*service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.executor"] =
+        "process";
   });
   AddTasks("web", 1, "web", [](Task& task) {
     auto extras = std::make_shared<TaskExtras>();

@@ -6,7 +6,6 @@
 
 #include "audit/recorder.h"
 #include "cron/next_run.h"
-#include "defaults/defaults.h"
 #include "hung_runs.h"
 #include "schedules_world.h"
 #include "service/image_pins.h"
@@ -129,7 +128,6 @@ TEST(AdmittedRunsTest, ARefusedRunIsSkippedAndTheNextOneIsTried) {
     int asked = 0;
   } rule;
   SchedulesWorld world;
-  world.AddCluster([](pb::Cluster& cluster) { defaults::SetInitialDefaults(3, &cluster); });
   world.context().Provide<Admission>(Admission::kRole, rule);
   world.Lead();
   world.AddRestarted("web", {{"", world.DailyIn(1h)}});

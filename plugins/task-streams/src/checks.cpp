@@ -5,8 +5,7 @@
 #include "base/shell_word.h"
 #include "base/status_text.h"
 #include "base/strings.h"
-#include "defaults/defaults.h"
-#include "swarm/placement.h"
+#include "peers/peers.h"
 #include "volumes/labels.h"
 
 namespace swarm::task_streams {
@@ -77,13 +76,7 @@ Result<Target> FindTarget(const Reader& store, const Request& first) {
   if (node->status().state() == pb::NodeStatus::DOWN) {
     return Status(Code::kUnavailable, place + ", which is down\nsee `swarmctl node ls`");
   }
-  const auto& labels = node->description().engine().labels();
-  if (labels.count(std::string(defaults::kAgentVersionLabel)) != 0) return target;
-  if (labels.count(std::string(kExecutorsLabel)) != 0) {
-    return Status(Code::kFailedPrecondition,
-                  place + ", whose swarmd is too old for exec, cp and port-forward\n" +
-                      "upgrade swarmd on that node; its tasks keep running");
-  }
+  if (peers::RunsSwarmd(node->description())) return target;
   return Status(Code::kFailedPrecondition,
                 place + ", a Docker Engine that joined by itself and lets no manager into its " +
                     "containers\n" + DockerAdvice(*task, first));

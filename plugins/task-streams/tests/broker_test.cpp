@@ -418,8 +418,6 @@ TEST_F(RefusalTest, RequestsAreChecked) {
 
 TEST_F(RefusalTest, TheErrorSaysWhyATaskCannotBeEntered) {
   EXPECT_EQ(Call(ExecRequest("t9"))->Error(), "NotFound: task t9 not found");
-  AddNodeWithTask("n2", "t2", "swarm.executors");
-  EXPECT_THAT(Call(ExecRequest("t2"))->Error(), HasSubstr("host-n2, whose swarmd is too old"));
   AddNodeWithTask("n3", "t3", "other");
   EXPECT_THAT(Call(ExecRequest("t3"))->Error(),
               testing::AllOf(HasSubstr("host-n3, a Docker Engine"),

@@ -15,8 +15,8 @@
 #include "base/strings.h"
 #include "conditions/labels.h"
 #include "cron/next_run.h"
-#include "defaults/defaults.h"
 #include "domains/protection.h"
+#include "peers/peers.h"
 #include "plugin_list/plugin_list.h"
 #include "volumes/verdicts.h"
 
@@ -100,13 +100,10 @@ const char* ModeOf(const pb::ServiceSpec& spec) {
 }
 
 std::string VersionOf(const pb::Node& node) {
-  const pb::EngineDescription& engine = node.description().engine();
-  const auto own = engine.labels().find(std::string(defaults::kAgentVersionLabel));
-  if (own != engine.labels().end()) return "swarmd " + own->second;
-  // An earlier swarmd has no such label, and reports its executor's name as the engine version.
-  const std::string& version = engine.engine_version();
-  if (version.empty()) return "";
-  return version[0] >= '0' && version[0] <= '9' ? "Docker " + version : "swarmd";
+  const pb::NodeDescription& description = node.description();
+  if (peers::RunsSwarmd(description)) return "swarmd " + std::string(peers::ReleaseOf(description));
+  const std::string& version = description.engine().engine_version();
+  return version.empty() ? "" : "Docker " + version;
 }
 
 // Returns "" for a worker. A follower hears only from the leader, so it judges other managers by

@@ -6,7 +6,6 @@
 #include "base/host_port.h"
 #include "pki/certificate.h"
 #include "responses.h"
-#include "swarm/config_version.h"
 #include "swarm/gateway.h"
 
 namespace swarm::webview {
@@ -17,8 +16,7 @@ constexpr const char* kDefaultAddress = "127.0.0.1:4246";
 
 std::string AddressOf(const InstanceContext& context) {
   const std::string& setting = context.settings().GetString("listen");
-  if (setting != "auto") return setting;
-  return ConfigVersionOf(context) >= 2 ? kDefaultAddress : "";
+  return setting == "auto" ? kDefaultAddress : setting;
 }
 
 std::shared_ptr<const http::ClientIdentity> IdentifyClient(const http::TlsClient& client) {
@@ -61,25 +59,19 @@ Result<std::unique_ptr<PageServer>> PageServer::Create(InstanceContext& context)
 
 PageServer::PageServer(InstanceContext& context)
     : context_(context),
-      is_version2_or_later_(ConfigVersionOf(context) >= 2),
       address_is_explicit_(context.settings().GetString("listen") != "auto"),
       address_(AddressOf(context)),
       url_(Status(
           Code::kFailedPrecondition,
           "the web view is off\nhint: set `listen` for the webview plugin, and restart swarmd")) {
-  // Do not call Gateway::membership if swarmd.yaml has `version: 1`. The call has a side effect: a
-  // locked node then waits to be unlocked instead of exiting.
-  Gateway* gateway = FindGateway(context);
-  if (is_version2_or_later_ && gateway != nullptr) membership_ = gateway->membership();
+  if (Gateway* gateway = FindGateway(context)) membership_ = gateway->membership();
 }
 
 void PageServer::Start(Function<void(Status)> done) noexcept {
-  Status listening = Listen();
-  // With configuration version 1, a failure to listen is an error only on a manager (see
-  // Webview::Attach). So workers can share a manager's configuration file without having its TLS
-  // key.
-  if (listening.ok() || is_version2_or_later_) return done(std::move(listening));
-  context_.logger().Warn("the web view cannot listen", {{"error", listening.message()}});
+  // A failure to listen is an error only on a manager (see Webview::Attach). So workers can share a
+  // manager's configuration file without having its TLS key.
+  if (const Status listening = Listen(); !listening.ok())
+    context_.logger().Warn("the web view cannot listen", {{"error", listening.message()}});
   done(Status::Ok());
 }
 

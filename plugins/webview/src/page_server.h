@@ -48,7 +48,6 @@ class PageServer final : public Instance {
   http::Response NotAManagerResponse(const http::ServerRequest& request) const;
 
   InstanceContext& context_;
-  const bool is_version2_or_later_;
   const bool address_is_explicit_;  // whether the user has set the address
   const std::string address_;       // empty if the page is off
   const Membership* membership_ = nullptr;

@@ -25,23 +25,7 @@ using ::swarmd::v1::Grant;
 
 template <class Response, class Request>
 Result<Response> CallGrants(Invocation& run, const std::string& method, const Request& request) {
-  auto answer = run.client.CallService<Response>("/swarmd.v1.Grants/" + method, request);
-  if (answer.status().code() != Code::kUnimplemented) return answer;
-  if (method == "RenewGrant") {
-    return Bad(
-        "this node cannot renew grants\nhint: run the command on a manager with swarmd 0.4.0 or "
-        "later");
-  }
-  if (method == "GetGrant" || method == "UpdateGrant") {
-    return Status(
-        Code::kFailedPrecondition,
-        "this node does not support permissions and limits\nhint: run the command on a manager "
-        "with swarmd 0.3.0 or later and the plugin access");
-  }
-  return Status(
-      Code::kFailedPrecondition,
-      "this node does not support grants\nhint: run the command on a swarmd manager whose "
-      "plugins.components has {use: access} or {use: defaults}");
+  return run.client.CallService<Response>("/swarmd.v1.Grants/" + method, request);
 }
 
 Result<Duration> ParseLifetime(const std::string& text) {

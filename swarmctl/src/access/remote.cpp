@@ -183,11 +183,11 @@ std::optional<std::string> RemoteErrorText(const Status& status, const std::stri
   if (!socket.starts_with(kTcp)) return std::nullopt;
   if (cause == Cause::kWrongRole) {
     return "the manager at " + socket +
-           " does not support grants, because it is a Docker Engine or an older swarmd\nhint: "
+           " does not support grants, because it is a Docker Engine\nhint: "
            "connect to another manager";
   }
   // A manager's TCP port does not serve the methods of some commands. Reword their error, which
-  // would claim that the node is too old.
+  // would claim that the node is a Docker Engine.
   if (status.code() == Code::kFailedPrecondition && cause == Cause::kUnknownMethod) {
     return "this command works only on the node's own socket, not through " + socket +
            "\nhint: log in to the node, and run the command there";

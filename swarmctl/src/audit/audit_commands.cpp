@@ -40,12 +40,6 @@ Result<api::ListRecordsResponse> ListRecords(Invocation& run, api::ListRecordsRe
   request.set_limit(static_cast<std::uint32_t>(std::min(limit + 1, kMostRecords)));
   auto found =
       run.client.CallService<api::ListRecordsResponse>("/swarmd.v1.Audit/ListRecords", request);
-  if (found.status().code() == Code::kUnimplemented) {
-    return Status(
-        Code::kFailedPrecondition,
-        "this manager keeps no audit log: it is a Docker Engine or an earlier release, "
-        "or plugins.components in its configuration lacks {use: audit}\nhint: ask another manager");
-  }
   SWARM_RETURN_IF_ERROR(found.status());
   const auto count = static_cast<std::uint64_t>(found->records_size());
   if (count > limit) found->mutable_records()->DeleteSubrange(0, static_cast<int>(count - limit));

@@ -9,13 +9,6 @@ namespace {
 
 constexpr const char* kBackupService = "/swarmd.v1.BackupRepository/";
 
-Status ExplainedBackupError(const Status& error) {
-  if (error.code() != Code::kUnimplemented) return error;
-  return {Code::kFailedPrecondition,
-          "backups need swarmd 0.4.0 or later with {use: backup} on all managers\n"
-          "hint: `swarmctl cluster backup` saves the cluster's state without volumes"};
-}
-
 std::string BackupResultText(const BackupProgress& progress) {
   const swarmd::v1::Backup& backup = progress.backup();
   std::vector<std::string> figures;
@@ -61,17 +54,8 @@ void BackupDisplay::Erase() {
 }
 
 Result<BackupCoverage> GetBackupCoverage(Invocation& run) {
-  auto coverage = run.client.CallService<BackupCoverage>(
-      kBackupService + std::string("GetCoverage"), swarmd::v1::GetCoverageRequest());
-  if (!coverage.ok()) return ExplainedBackupError(coverage.status());
-  return coverage;
-}
-
-Status RequireCurrentLeader(Invocation& run, const std::string& what) {
-  const auto coverage = GetBackupCoverage(run);
-  // Only leaders of release 0.5.0 or later set `knows_parts`.
-  if (!coverage.ok() || coverage->knows_parts()) return Status::Ok();
-  return {Code::kFailedPrecondition, what + " needs swarmd 0.5.0 or later on all managers"};
+  return run.client.CallService<BackupCoverage>(kBackupService + std::string("GetCoverage"),
+                                                swarmd::v1::GetCoverageRequest());
 }
 
 Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,
@@ -83,7 +67,7 @@ Status FollowBackupCall(Invocation& run, const std::string& method, Payload requ
     const std::optional<Payload> payload = message.ok() ? *message : std::nullopt;
     if (!payload) {
       display.Erase();
-      return ExplainedBackupError(message.status());
+      return message.status();
     }
     SWARM_ASSIGN_OR_RETURN(const auto progress, payload->As<BackupProgress>());
     display.Show(*progress);

@@ -32,9 +32,6 @@ class BackupDisplay {
 
 // Returns the data of `backup ls`: what is backed up, when it was last saved, and what is left out.
 Result<BackupCoverage> GetBackupCoverage(Invocation& run);
-// Fails if the leader is older than release 0.5.0. `what` names the flag or the command that such a
-// leader would ignore or not know.
-Status RequireCurrentLeader(Invocation& run, const std::string& what);
 // Calls a method of BackupRepository, and prints its reports. If `each` is given, it gets every
 // response, and only `each` writes to standard output.
 Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,

@@ -38,12 +38,6 @@ Status CheckMayReplace(FileSystem& files, const std::string& path, const backup:
 }
 
 Status WithBackupAdvice(const Status& why, bool local) {
-  if (why.code() == Code::kUnimplemented) {
-    return {Code::kFailedPrecondition,
-            local ? "this manager cannot make backups: it needs swarmd with the backup plugin"
-                  : "the leader cannot make backups: it needs swarmd with the backup plugin\n"
-                    "hint: --local copies the data of the manager that you are connected to"};
-  }
   const bool needs_leader =
       why.cause() == Cause::kNoLeader || why.cause() == Cause::kPeerUnreachable;
   if (local || !needs_leader) return why;

@@ -48,12 +48,9 @@ Result<BackupRequest> BackupRequestOf(Invocation& run, std::size_t files = 0) {
   request.set_id(run.flags.String("id"));
   request.set_part(run.flags.String("path"));
   if (request.has_at() && !request.id().empty()) return run.Misused("use either --at or --id");
-  if (run.flags.Given("id") || run.flags.Given("path")) {
-    if ((run.flags.Given("id") && request.id().empty()) ||
-        (run.flags.Given("path") && request.part().empty()))
-      return run.Misused("--id and --path need a value");
-    SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "--id or --path"));
-  }
+  if ((run.flags.Given("id") && request.id().empty()) ||
+      (run.flags.Given("path") && request.part().empty()))
+    return run.Misused("--id and --path need a value");
   if (!request.stack().empty()) return request;
   // Find the stack: a deployer's request must name it, and the audit log records it.
   SWARM_ASSIGN_OR_RETURN(const BackupCoverage coverage, GetBackupCoverage(run));
@@ -181,7 +178,6 @@ Status RestoreFromBackup(Invocation& run) {
   if (!names_volume && (needs_volume || !run.flags.Given("stack")))
     return run.Misused(needs_volume ? "--as and --path need the name of one volume"
                                     : "name a volume, or a stack with --stack");
-  if (with_services) SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "--services"));
   SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
   request.set_new_name(run.flags.String("as"));
   const Status status = FollowBackupCall(run, with_services ? "RestoreStack" : "RestoreFromBackup",
@@ -196,7 +192,6 @@ Status RestoreFromBackup(Invocation& run) {
 Status ForgetBackups(Invocation& run) {
   if (run.flags.Bool("all") && (run.flags.Given("keep") || run.flags.Given("id")))
     return run.Misused("use only one of --all, --keep and --id");
-  SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "`backup forget`"));
   swarmd::v1::ForgetBackupsRequest request;
   SWARM_ASSIGN_OR_RETURN(*request.mutable_backups(), BackupRequestOf(run));
   // Use only an explicit --stack, because a volume's backups may belong to its earlier owners.
@@ -223,7 +218,6 @@ Status ForgetBackups(Invocation& run) {
 
 Status CancelBackupJobs(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("cancel"));
-  SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "`backup cancel`"));
   SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
   return FollowBackupCall(run, "CancelBackupJobs", Payload::Of(std::move(request)));
 }

@@ -111,8 +111,6 @@ Status EnableBackups(Invocation& run) {
   settings.set_zone(run.flags.String("zone"));
   if (run.flags.Given("no-prune")) settings.set_no_prune(run.flags.Bool("no-prune"));
   if (run.flags.Given("no-verify")) settings.set_no_verify(run.flags.Bool("no-verify"));
-  if (settings.has_no_prune() || settings.has_no_verify())
-    SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "--no-prune or --no-verify"));
   const bool has_key = run.flags.Given("key-file") || !before.ok();
   const std::string key_file =
       run.flags.Given("key-file") ? run.flags.String("key-file") : "swarm-backup.key";
@@ -150,7 +148,6 @@ Status WriteBackupKey(Invocation& run) {
   const std::string& path = run.arguments.front();
   if (std::error_code unknown; path != "-" && std::filesystem::exists(path, unknown))
     return Bad(path + " exists, and may have another key\nhint: name a new file");
-  SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "`backup key`"));
   ArchiveOutput file;
   SWARM_RETURN_IF_ERROR(file.Open(path));
   SWARM_RETURN_IF_ERROR(FollowBackupCall(

@@ -5,6 +5,7 @@
 
 #include "builder/build_names.h"
 #include "image/calls.h"
+#include "manager/adapter.h"
 #include "manager/releases.h"
 #include "output/words.h"
 #include "registry/pinning.h"
@@ -37,7 +38,7 @@ Status RemoveUnusedBuilds(Invocation& run, const std::set<std::string>& builds) 
   }
   const auto listed = ListImages(run);
   // Nothing to remove: the node keeps no images, so the builds were pushed.
-  if (listed.status().code() == Code::kFailedPrecondition) return Status::Ok();
+  if (IsLacking(listed.status())) return Status::Ok();
   SWARM_RETURN_IF_ERROR(listed.status());
   // A series is all builds of one image name. Its key is a build's name without the ID, or "" for
   // an image that is not a loaded build.

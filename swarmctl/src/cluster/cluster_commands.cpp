@@ -11,9 +11,7 @@
 #include "cli/filters.h"
 #include "cli/registration.h"
 #include "cluster/cluster_settings.h"
-#include "cluster/defaults_switch.h"
 #include "cluster/root_rotation.h"
-#include "defaults/defaults.h"
 #include "gotext/gotext.h"
 #include "manager/resolve.h"
 #include "network_report/encryption.h"
@@ -89,7 +87,6 @@ Status SummarizeCluster(Invocation& run, const pb::Cluster& cluster) {
   table.Line("Orchestration settings:");
   table.Line("  Task history entries: " +
              std::to_string(spec.orchestration().task_history_retention_limit()));
-  table.Line("  Defaults: version " + std::to_string(defaults::DefaultsOf(&cluster)));
   if (const auto encrypts = network_report::EncryptionSetting(spec))
     table.Line(std::string("  Traffic between nodes: ") +
                (*encrypts ? "encrypted" : "not encrypted"));
@@ -192,7 +189,7 @@ Status UnlockKey(Invocation& run) {
   return PrintUnlockKey(run);
 }
 
-// A Docker Engine and an earlier release know no grants.
+// A Docker Engine knows no grants.
 int CountValidGrants(Invocation& run) {
   const auto listed = run.client.CallService<swarmd::v1::ListGrantsResponse>(
       "/swarmd.v1.Grants/ListGrants", swarmd::v1::ListGrantsRequest());
@@ -202,9 +199,6 @@ int CountValidGrants(Invocation& run) {
 }
 
 Status UpdateCluster(Invocation& run) {
-  if (run.flags.Bool("dry-run") && !run.flags.Given("defaults")) {
-    return run.Misused("--dry-run needs --defaults");
-  }
   SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, WantedCluster(run, "update"));
   pb::UpdateClusterRequest request;
   request.set_cluster_id(cluster.id());
@@ -225,14 +219,6 @@ Status UpdateCluster(Invocation& run) {
     spec->mutable_ca_config()->set_force_rotate(spec->ca_config().force_rotate() + 1);
   }
   SWARM_RETURN_IF_ERROR(SetRotation(run, request.mutable_rotation()));
-  std::string changes;
-  if (run.flags.Given("defaults")) {
-    SWARM_ASSIGN_OR_RETURN(changes, PlanDefaults(run, cluster, spec));
-  }
-  if (run.flags.Bool("dry-run")) {
-    run.out += changes + "Nothing was changed.\n";
-    return Status::Ok();
-  }
   // They are counted first, because the caller's own may be among them.
   const int grants =
       run.flags.Bool("rotate-ca") || run.flags.Given("ca-cert") ? CountValidGrants(run) : 0;
@@ -248,7 +234,6 @@ Status UpdateCluster(Invocation& run) {
     run.Warn(
         "traffic between nodes is no longer encrypted, except on networks with the option "
         "`encrypted`");
-  run.err += changes;
   run.out += response.cluster().id() + "\n";
   return run.flags.Bool("rotate-unlock-key") ? PrintUnlockKey(run) : Status::Ok();
 }
@@ -263,10 +248,6 @@ std::vector<FlagSpec> UpdateFlags() {
       {"autolock", 0, FlagKind::kBool, "",
        "Enable or disable manager autolocking (requiring an unlock key to start a stopped "
        "manager)"},
-      {"defaults", 0, FlagKind::kInt, "",
-       "Switch the cluster permanently to this version of the defaults; with 3, tasks wait for the "
-       "node that has their volumes. No task restarts"},
-      {"dry-run", 0, FlagKind::kBool, "", "Show what --defaults would change, and change nothing"},
   };
   for (FlagSpec& flag : out) {
     if (flag.name == "rotate-join-token") flag.choices = {"worker", "manager"};
@@ -346,7 +327,7 @@ Status CheckNodesCanEncrypt(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListNodesResponse>(
                                                "ListNodes", pb::ListNodesRequest()));
   for (const pb::Node& node : found.nodes())
-    SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(node));
+    SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(node.description()));
   return Status::Ok();
 }
 

@@ -10,7 +10,7 @@ namespace swarm::ctl {
 std::vector<FlagSpec> ClusterSettingFlags();
 // Changes the settings whose flags were given, and reads the files that these name.
 Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec);
-// Checks that the nodes support --encrypt. An older leader would store the setting but ignore it.
+// Checks that the nodes support --encrypt. A Docker Engine would store it unchecked.
 Status CheckNodesCanEncrypt(Invocation& run);
 
 }  // namespace swarm::ctl

@@ -5,11 +5,10 @@
 #include "base/json.h"
 #include "cli/command.h"
 #include "cli/registration.h"
-#include "cluster/defaults_switch.h"
-#include "defaults/defaults.h"
 #include "monitoring/problem_text.h"
 #include "output/listing.h"
 #include "output/table.h"
+#include "output/words.h"
 #include "tasks/service_reports.h"
 
 namespace swarm::ctl {
@@ -66,14 +65,13 @@ Status AddServices(Invocation& run, std::vector<Fact>* facts) {
   return Status::Ok();
 }
 
-// Returns the problems as lines for people. An older leader or a Docker Engine lists no problems.
+// Returns the problems as lines for people.
 std::string AddProblems(Invocation& run, std::vector<Fact>* facts) {
   constexpr int kShown = 10;
   const auto found = run.client.CallService<swarmd::v1::ListProblemsResponse>(
       kListProblems, swarmd::v1::ListProblemsRequest());
   if (!found.ok()) {
-    if (found.status().code() != Code::kUnimplemented)
-      run.Warn("cannot list the problems: " + found.status().message());
+    run.Warn("cannot list the problems: " + OneLine(found.status().message()));
     return "";
   }
   const int count = found->problems_size();
@@ -97,9 +95,6 @@ Status Info(Invocation& run) {
     facts.push_back({"Cluster ID", cluster.id()});
     facts.push_back({"Created", RelativeTime(cluster.meta().created_at(), run.now)});
     facts.push_back({"Autolock", locked ? "on" : "off"});
-    const int defaults = defaults::DefaultsOf(&cluster);
-    facts.push_back({"Defaults", std::to_string(defaults)});
-    if (defaults::KeepsData(defaults)) WarnIfDefaultsAreIgnored(run, nodes);
   }
   AddNodes(nodes, &facts);
   SWARM_RETURN_IF_ERROR(AddServices(run, &facts));

@@ -16,6 +16,7 @@
 #include "cli/registration.h"
 #include "cluster/cluster_settings.h"
 #include "cluster/join_command.h"
+#include "manager/adapter.h"
 #include "nodes/node_data.h"
 #include "output/words.h"
 #include "pki/text_keys.h"
@@ -54,10 +55,10 @@ Status AwaitNode(Invocation& run, Duration timeout) {
   const SteadyTime end = run.environment.steady() + timeout;
   for (;;) {
     const Status status = CallNode(run, "GetMembership", {}).status();
-    if (status.code() == Code::kUnimplemented) {
+    if (IsLacking(status)) {
       return {Code::kFailedPrecondition,
               "the node at " + run.flags.String("socket") +
-                  " is a Docker Engine or an older swarmd\n"
+                  " is a Docker Engine\n"
                   "hint: use `docker swarm init`, `join`, `leave` or `unlock` there",
               Cause::kUnknownMethod};
     }
@@ -75,7 +76,7 @@ Status AwaitAndCheckNode(Invocation& run) {
   request.set_clock(run.environment.now().time_since_epoch() / std::chrono::seconds(1));
   const auto checked = CallNode<swarmd::v1::CheckMachineResponse>(run, "CheckMachine",
                                                                   Payload::Of(std::move(request)));
-  // Ignore a failure, because an earlier release has no such call.
+  // Ignore a failure, because the check only gives warnings.
   if (!checked.ok()) return Status::Ok();
   for (const std::string& finding : checked->findings()) run.Warn(finding);
   return Status::Ok();

@@ -75,20 +75,6 @@ Status AddLink(Conversion& all, const Fields& link, ServiceDraft& service, Draft
 }  // namespace
 
 Status ConvertAliases(Conversion& all, Drafts& drafts) {
-  // Add aliases only if the cluster has defaults 3 (`swarmctl cluster update --defaults`). In other
-  // clusters, the changed specs would replace the tasks that an earlier swarmctl deployed.
-  if (!all.stack.follows_compose) {
-    for (const auto& [key, service] : drafts) {
-      for (const config::Entry& entry : service.fields.entries()) {
-        if (entry.key != "container_name" && entry.key != "links") continue;
-        all.stack.warnings.push_back(
-            absl::StrCat(entry.place.ToString(), ": ", service.Path(entry.key),
-                         " has no effect in a swarm with defaults before version 3; there, use a "
-                         "network alias"));
-      }
-    }
-    return Status::Ok();
-  }
   NameOwners owners;
   for (auto& [key, service] : drafts) {
     AddContainerName(all, service);

@@ -184,7 +184,7 @@ Status ConvertResources(ServiceDraft& service) {
 
 }  // namespace
 
-Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
+Status ConvertDeployment(Conversion& /*all*/, ServiceDraft& service) {
   const Fields deploy = service.fields["deploy"];
   pb::ServiceSpec& spec = service.out.spec;
   SWARM_RETURN_IF_ERROR(ConvertMode(service));
@@ -207,7 +207,7 @@ Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
   const bool is_server =
       !service.fields["ports"].items().empty() || services::LooksLikeServer(spec);
   service.out.has_deploy = static_cast<bool>(deploy);
-  if (all.stack.follows_compose && !deploy && !always && !is_server) {
+  if (!deploy && !always && !is_server) {
     service.SetLabel(jobs::kMayCompleteLabel, "true");
   }
   auto mode = pb::EndpointSpec::VIP;

@@ -95,17 +95,14 @@ Status ConvertNetworking(Conversion& all, ServiceDraft& service) {
   SWARM_RETURN_IF_ERROR(ConvertPorts(all, service));
   const Fields mode = service.fields["network_mode"];
   if (mode.text().starts_with("service:") || mode.text().starts_with("container:")) {
-    const std::string why =
-        ": tasks cannot share their network interfaces; run both programs in one service, or put "
-        "both services on one network";
     // Refuse rather than ignore the key: it often serves to send all of a service's traffic through
     // the other service's VPN.
-    if (all.stack.follows_compose) return mode.Error(service.Path("network_mode") + why);
-    all.Warn(mode, service.Path("network_mode") +
-                       " has no effect, and is refused with version 3 of the defaults" + why);
-  } else if (!mode.text().empty()) {
-    return ConvertNetworkMode(all, mode, service);
+    return mode.Error(
+        service.Path("network_mode") +
+        ": tasks cannot share their network interfaces; run both programs in one service, or put "
+        "both services on one network");
   }
+  if (!mode.text().empty()) return ConvertNetworkMode(all, mode, service);
   const auto networks = service.fields["networks"].entries();
   if (networks.empty()) return JoinNetwork(all, "default", Fields(), service);
   for (const config::Entry& entry : networks) {

@@ -124,8 +124,7 @@ std::set<std::string> ServiceNames(const compose::Project& project) {
   return out;
 }
 
-Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources,
-                      bool follows_compose) {
+Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources) {
   if (IsBlank(project.name)) {
     return Status(Code::kInvalidArgument, "the stack has no name: add a name to the command");
   }
@@ -135,7 +134,6 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   Stack& stack = all.stack;
   stack.name = project.name;
   stack.folder = project.folder;
-  stack.follows_compose = follows_compose;
   stack.warnings = project.warnings;
   DeclareObjects(all);
   Drafts drafts;

@@ -122,8 +122,7 @@ struct StackService {
 
 struct Stack {
   std::string name;
-  std::string folder;            // the project's folder
-  bool follows_compose = false;  // whether keys have Compose's meaning, not Docker Swarm's
+  std::string folder;  // the project's folder
   // All these maps are indexed by the key in the file. As with Docker's client, `networks` has only
   // the networks that services use.
   std::map<std::string, StackNetwork> networks;
@@ -144,7 +143,6 @@ std::set<std::string> ServiceNames(const compose::Project& project);
 std::set<std::string> ExternalVolumeNames(const compose::Project& project);
 
 // The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
-Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources,
-                      bool follows_compose = false);
+Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources);
 
 }  // namespace swarm::ctl::convert

@@ -14,6 +14,7 @@
 #include "fields/options.h"
 #include "kit/records.h"
 #include "kit/text.h"
+#include "manager/adapter.h"
 #include "output/words.h"
 #include "run.h"
 #include "runtime/linux_files.h"
@@ -43,17 +44,17 @@ Result<std::unique_ptr<proto::Message>> CallDescribed(Invocation& run, Types& ty
   SWARM_RETURN_IF_ERROR(FillRequest(run, method, arguments, request.get()));
   const Payload payload = Payload::FromBytes(request->SerializePartialAsString());
   auto reply = run.client.Wait("/" + method.service()->full_name() + "/" + method.name(), payload);
-  if (compiled && reply.status().code() == Code::kUnimplemented)
-    reply = compiled->if_unimplemented(run, method.name(), payload);
-  if (reply.status().code() == Code::kUnimplemented) {
-    const std::string& plugin = method.service()->options().GetExtension(sdk::commands).plugin();
-    return Status(Code::kFailedPrecondition,
-                  "this manager or the leader lacks the plugin " + plugin +
-                      ", or has a version that does not serve " + method.name() +
-                      "\nhint: upgrade them, or add the plugin to their YAML files; `swarmctl "
-                      "plugin ls --cluster` shows what each has");
-  }
-  SWARM_RETURN_IF_ERROR(reply.status());
+  if (compiled && compiled->if_lacking && IsLacking(reply.status()))
+    reply = compiled->if_lacking(run, method.name(), payload);
+  // The table of abilities has no rows for the user's own plugins.
+  SWARM_RETURN_IF_ERROR(ExplainLack(
+      run.client,
+      peers::Ability{
+          .key = {},
+          .plugin = method.service()->options().GetExtension(sdk::commands).plugin(),
+          .lack = "this command is not available",
+          .hint = "`swarmctl plugin ls --cluster` shows each node's plugins and their versions"},
+      reply.status()));
   std::unique_ptr<proto::Message> answer(types.factory.GetPrototype(method.output_type())->New());
   if (!answer->ParseFromString(reply->Bytes()))
     return Bad("the answer to " + method.name() + " is broken");

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "manager/adapter.h"
 #include "output/words.h"
 
 namespace swarm::ctl {
@@ -28,13 +29,7 @@ CallOptions OptionsOf(const Invocation& run) {
 
 template <class Response>
 Result<Response> Unpack(const Result<Payload>& reply) {
-  if (reply.status().code() == Code::kUnimplemented) {
-    return Status(Code::kFailedPrecondition,
-                  "this node has no image store\n"
-                  "hint: add {use: images} to plugins.components in its configuration; a new list "
-                  "needs {use: defaults} too. On a Docker Engine, use `docker image` instead");
-  }
-  SWARM_RETURN_IF_ERROR(reply.status());
+  SWARM_RETURN_IF_ERROR(ExplainLack(peers::kImageStore, reply.status()));
   SWARM_ASSIGN_OR_RETURN(const auto response, reply->As<Response>());
   return *response;
 }

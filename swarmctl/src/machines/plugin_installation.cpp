@@ -176,8 +176,6 @@ Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
 Status PlanInstallation(const MachineFacts& machine, MachinePlugins& present,
                         const std::string& name, const std::vector<const PluginBuild*>& builds,
                         const std::optional<std::string>& settings, FileChanges* changes) {
-  if (present.folder.empty())
-    return Bad("its swarmd is older than 0.5.0\nhint: run `swarmctl cluster upgrade` first");
   const MachinePlugin& plugin = present.plugins[name];
   bool fits = false;
   for (const PluginBuild* build : builds) {

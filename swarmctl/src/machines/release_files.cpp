@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <cstring>
 #include <filesystem>
+#include <utility>
 #include "cli/errors.h"
 #include "cli/programs.h"
 #include "output/words.h"
@@ -12,6 +13,14 @@ namespace {
 
 std::string NumbersOf(const std::string& release) {
   return release.substr(0, release.find_first_not_of("0123456789."));
+}
+
+// Returns the first two numbers of a version: (0, 5) for "0.5.1".
+std::pair<std::uint64_t, std::uint64_t> SeriesOf(const std::string& release) {
+  const std::vector<std::string> parts = Split(NumbersOf(release) + "..", '.');
+  const auto major = ParseUint(parts[0], 10, 32);
+  const auto minor = ParseUint(parts[1], 10, 32);
+  return {major.ok() ? *major : 0, minor.ok() ? *minor : 0};
 }
 
 // Considers all package kinds and CPUs together, so that all nodes get the same version.
@@ -49,12 +58,34 @@ bool IsEarlierRelease(const std::string& release, const std::string& than) {
   return strverscmp(numbers(release).c_str(), numbers(than).c_str()) < 0;
 }
 
+Status CheckIsNextRelease(const std::string& release, const std::string& target) {
+  const auto [major, minor] = SeriesOf(release);
+  // The version alone does not tell which release is the last of its major version.
+  if (SeriesOf(target) <= std::pair(major, minor + 1) ||
+      SeriesOf(target) == std::pair(major + 1, std::uint64_t{0}))
+    return Status::Ok();
+  return {Code::kFailedPrecondition,
+          absl::StrCat("it has swarmd ", NumbersOf(release),
+                       ", but a running cluster can be upgraded to ", NumbersOf(target),
+                       " only from the release before it\n"
+                       "hint: upgrade one release at a time, each with its own swarmctl and "
+                       "archive, beginning with ",
+                       major, ".", minor + 1)};
+}
+
+std::filesystem::path ReleaseFolder::Path() const {
+  std::error_code reported_by_listing;
+  return run_.flags.Given("packages")
+             ? std::filesystem::absolute(run_.flags.String("packages"), reported_by_listing)
+             : std::filesystem::current_path(reported_by_listing);
+}
+
+Result<std::string> ReleaseFolder::Version() const { return HighestVersionIn(Path()); }
+
 Result<ReleaseFiles> ReleaseFolder::Find(const std::string& architecture, bool packages) {
   std::error_code error;
-  const auto folder = run_.flags.Given("packages")
-                          ? std::filesystem::absolute(run_.flags.String("packages"), error)
-                          : std::filesystem::current_path(error);
-  SWARM_ASSIGN_OR_RETURN(const std::string version, HighestVersionIn(folder));
+  const std::filesystem::path folder = Path();
+  SWARM_ASSIGN_OR_RETURN(const std::string version, Version());
   ReleaseFiles files{packages, version, {}};
   if (packages) {
     for (const char* name : {"swarmctl_", "swarmd_", "swarmd-dev_"})

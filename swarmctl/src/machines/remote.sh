@@ -108,8 +108,7 @@ install_release() {
 
 # start UNIX-SECONDS
 start() {
-  # Releases before 0.4 have no check.
-  if swarmd --help | grep -q '^ *check '; then swarmd check --config $configuration --clock "$1"; fi
+  swarmd check --config $configuration --clock "$1"
   if runs_installed_files; then return; fi
   if [ -d /run/systemd/system ]; then systemctl start swarmd; else /opt/swarmd/current/service start; fi
 }
@@ -152,17 +151,12 @@ allow() {
 join_cluster() {
   token=$1 address=$2 name=$3
   shift 3
-  if [ -n "$name" ] && ctl join --help | grep -q -e '--name '; then
-    set -- "--name=$name" "$@"
-  elif [ -n "$name" ]; then
-    echo "Warning: this swarmd is too old to take the name $name. Set node.hostname in $configuration, and restart it."
-  fi
+  [ -z "$name" ] || set -- "--name=$name" "$@"
   printf %s "$token" | ctl join "$@" -- "$address" - > /dev/null
 }
 
 # await_ready UNLOCK-KEY
 await_ready() {
-  ctl --help | grep -q '^ *ready ' || return 0
   if [ -n "$1" ] && ctl ready --timeout 2m 2> /dev/null; then return; fi
   [ -z "$1" ] || printf %s "$1" | ctl unlock > /dev/null
   ctl ready --timeout 2m

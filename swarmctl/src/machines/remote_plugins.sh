@@ -5,8 +5,7 @@ restart_due=/run/swarmd-restart-due
 # plugin_facts
 plugin_facts() {
   await_installation
-  # Releases before 0.5 have no such folder.
-  echo "folder $(swarmd plugins --folder 2> /dev/null)"
+  echo "folder $(swarmd plugins --folder)"
   [ ! -e $restart_due ] || echo restart_due
   for file in $configuration /etc/swarmd/plugins.d/*.yaml; do
     [ ! -f "$file" ] || echo "yaml $(base64 "$file" | tr -d '\n') $file"

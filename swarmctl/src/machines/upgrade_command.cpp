@@ -10,7 +10,9 @@
 #include "machines/machine_plugins.h"
 #include "machines/plugin_builds.h"
 #include "machines/rolling_change.h"
+#include "nodes/node_summary.h"
 #include "output/words.h"
+#include "plugin_list/plugin_list.h"
 
 namespace swarm::ctl {
 namespace {
@@ -21,6 +23,7 @@ class ClusterUpgrade {
 
   Status Run() {
     SWARM_ASSIGN_OR_RETURN(given_builds_, builds_.ReadFiles(run_.flags.Strings("plugin")));
+    SWARM_RETURN_IF_ERROR(CheckRunningReleases());
     RollingChange change(run_, "upgrade");
     SWARM_RETURN_IF_ERROR(
         change.Plan(run_.arguments, std::bind_front(&ClusterUpgrade::PlanNode, this)));
@@ -41,6 +44,26 @@ class ClusterUpgrade {
   }
 
  private:
+  // Includes the nodes of --skip, because they have to work with the upgraded nodes too.
+  Status CheckRunningReleases() {
+    SWARM_ASSIGN_OR_RETURN(const std::string target, folder_.Version());
+    SWARM_ASSIGN_OR_RETURN(const auto found, run_.client.Call<pb::ListNodesResponse>(
+                                                 "ListNodes", pb::ListNodesRequest()));
+    for (const pb::Node& node : found.nodes()) {
+      const std::string release = SwarmdVersionOf(node);
+      if (release.empty()) continue;
+      const Status next = CheckIsNextRelease(release, target)
+                              .WithContext("cannot upgrade " + plugin_list::NameOf(node) +
+                                           ", so no node was changed");
+      if (next.ok()) continue;
+      if (node.status().state() != pb::NodeStatus::DOWN) return next;
+      return next.WithMessage(next.message() +
+                              "\nhint: it is down. If its machine is gone, run `swarmctl node rm " +
+                              node.id() + "`");
+    }
+    return Status::Ok();
+  }
+
   Result<NodeStep> PlanNode(const pb::Node& node, RemoteMachine& machine) {
     const MachineFacts& facts = machine.facts();
     SWARM_ASSIGN_OR_RETURN(const ReleaseFiles files, machine.FilesIn(folder_));
@@ -49,6 +72,8 @@ class ClusterUpgrade {
     if (IsEarlierRelease(files.release, facts.release))
       return Bad("it has " + facts.release + ", and cannot go back to " + files.release +
                  "\nhint: name the folder of the new release with --packages");
+    // A node that has no agent reports no version to the cluster.
+    SWARM_RETURN_IF_ERROR(CheckIsNextRelease(facts.release, files.release));
     std::string text = facts.release == files.release
                            ? "starts " + files.release
                            : "from " + facts.release + " to " + files.release;
@@ -123,7 +148,8 @@ Command ClusterUpgradeCommand() {
       Completes::kNothing,
       "The command takes a backup, upgrades all nodes with the leader last, and stops at the "
       "first\n"
-      "failure. Tasks keep running. Give addresses only for nodes that the command cannot find."};
+      "failure. Tasks keep running. Give addresses only for nodes that the command cannot find.\n"
+      "Every node must run the previous release, or the new one."};
 }
 
 const RegisteredCommand kClusterUpgradeCommand(ClusterUpgradeCommand, {.group = "cluster"});

@@ -16,17 +16,7 @@ inline services::ClusterFacts ReadClusterFacts(Client& client, bool with_network
   services::ClusterFacts out;
   auto nodes = client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
   if (!nodes.ok()) return out;
-  bool any_ignores_images = false;
-  for (pb::Node& node : *nodes->mutable_nodes()) {
-    any_ignores_images = any_ignores_images || constraint::IgnoresImages(node);
-    out.nodes.push_back(std::move(node));
-  }
-  if (any_ignores_images) {
-    const auto found =
-        client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
-    out.requires_images =
-        found.ok() && !found->clusters().empty() && defaults::RequiresImages(&found->clusters(0));
-  }
+  for (pb::Node& node : *nodes->mutable_nodes()) out.nodes.push_back(std::move(node));
   if (!with_networks) return out;
   const auto found =
       client.Call<pb::ListNetworksResponse>("ListNetworks", pb::ListNetworksRequest());

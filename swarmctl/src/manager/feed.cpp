@@ -54,8 +54,6 @@ Status Add(Client& client, const char* method,
            google::protobuf::RepeatedPtrField<Item>* (Response::*items)(),
            Item* (pb::Object::*place)(), Objects* out) {
   auto response = client.Call<Response>(method, Request());
-  // Older managers have no volumes.
-  if (response.status().code() == Code::kUnimplemented) return Status::Ok();
   if (!response.ok()) return response.status();
   for (Item& item : *((*response).*items)()) {
     DropUnusedFields(&item);

@@ -9,11 +9,6 @@
 
 namespace swarm::ctl {
 
-inline Result<services::LabelList> AskForLabels(Client& client) {
-  return client.CallService<services::LabelList>(services::kListLabels,
-                                                 ::swarmd::v1::ListLabelsRequest());
-}
-
 // Asks the leader at most once, and ignores a failure, because it only affects a warning.
 class LabelCheck {
  public:
@@ -23,7 +18,10 @@ class LabelCheck {
   template <class Spec>
   void Warn(const std::string& subject, const Spec& spec) {
     if (!services::HasOwnLabels(spec)) return;
-    if (!known_) known_.emplace(AskForLabels(run_.client));
+    if (!known_) {
+      known_.emplace(run_.client.CallService<services::LabelList>(
+          services::kListLabels, ::swarmd::v1::ListLabelsRequest()));
+    }
     const services::LabelList* known = known_->ok() ? &**known_ : nullptr;
     const std::string start = subject + ": ";
     for (const std::string& text : services::LabelWarnings(spec, known)) run_.Warn(start + text);

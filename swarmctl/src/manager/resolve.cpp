@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/flags.h"
+#include "manager/adapter.h"
 #include "output/output.h"
 #include "output/words.h"
 #include "slots/standbys.h"
@@ -37,7 +38,7 @@ Status Ambiguous(const std::string& word, const std::string& text,
 // Asking again would only fail again.
 bool IsFinal(const Status& status) {
   return status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded ||
-         status.code() == Code::kPermissionDenied || status.code() == Code::kUnimplemented;
+         status.code() == Code::kPermissionDenied || IsLacking(status);
 }
 
 // How each kind of object is asked for.

@@ -10,6 +10,7 @@
 #include "access/remote.h"
 #include "base/strings.h"
 #include "cli/errors.h"
+#include "manager/adapter.h"
 #include "monitoring/problem_text.h"
 #include "swarm/problems.h"
 
@@ -89,7 +90,7 @@ void ExplainMissingLeader(const ListManagersResponse& list, ListedProblem* out) 
 }
 
 // Returns the findings for a cluster without a leader. `managers` is nullopt if the answering
-// manager is of an earlier release. Then only `error` describes the problem.
+// manager is a Docker Engine. Then only `error` describes the problem.
 Findings WithoutLeader(const std::optional<ListManagersResponse>& managers, const Status& error) {
   Findings out{.list = {}, .has_leader = false};
   ListedProblem& problem = *out.list.add_problems();
@@ -103,19 +104,14 @@ Findings WithoutLeader(const std::optional<ListManagersResponse>& managers, cons
   return out;
 }
 
-Result<Findings> FindingsIn(Invocation& run, const Result<Payload>& answer) {
+Result<Findings> FindingsIn(Invocation& run, const Result<Payload>& reply) {
+  const Result<Payload> answer =
+      reply.ok() ? reply : Adapt(run.client, kListProblems, reply.status());
   if (answer.status().cause() == Cause::kNoLeader)
     return WithoutLeader(ManagersKnownToAny(run), answer.status());
-  if (answer.status().code() == Code::kUnimplemented)
-    return Bad(
-        "only a leader that runs swarmd 0.4.0 or later reports problems\n"
-        "hint: use `swarmctl service ls` and `swarmctl node ls` instead");
   SWARM_RETURN_IF_ERROR(answer.status());
   SWARM_ASSIGN_OR_RETURN(const auto list, answer->As<swarmd::v1::ListProblemsResponse>());
-  Findings out{*list};
-  if (!list->lists_unchecked())
-    out.list.add_unchecked("the network and the managers, because the leader has release 0.4");
-  return out;
+  return Findings{*list};
 }
 
 }  // namespace

@@ -125,17 +125,7 @@ void WarnOfUnmeasured(Invocation& run, const api::GetUsageResponse& usage) {
   if (count == 0) return;
   run.Warn(std::to_string(count) + (count == 1 ? " task is" : " tasks are") +
            " not measured. New tasks take a few seconds; Docker Engines that joined by themselves "
-           "and earlier releases report nothing");
-}
-
-Result<api::GetUsageResponse> GetUsage(Client& client, const api::GetUsageRequest& request) {
-  auto usage = client.CallService<api::GetUsageResponse>(kGetUsage, request);
-  if (usage.status().code() != Code::kUnimplemented) return usage;
-  return Status(Code::kFailedPrecondition,
-                "no usage data is collected: the leader or the connected manager is a Docker "
-                "Engine or an earlier release, or its plugins.components lack {use: usage}\n"
-                "hint: `swarmctl node ls` shows the leader; on a Docker Engine, `docker stats` "
-                "shows its own containers");
+           "report nothing");
 }
 
 Status Stats(Invocation& run) {
@@ -152,7 +142,8 @@ Status Stats(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, name));
     request.add_service_ids(service.id());
   }
-  SWARM_ASSIGN_OR_RETURN(api::GetUsageResponse usage, GetUsage(run.client, request));
+  SWARM_ASSIGN_OR_RETURN(api::GetUsageResponse usage,
+                         run.client.CallService<api::GetUsageResponse>(kGetUsage, request));
   if (request.services()) ShowServiceUsage(run, form, usage);
   if (request.tasks()) ShowTaskUsage(run, form, usage);
   if (request.nodes()) ShowNodeUsage(run, form, usage);

@@ -7,6 +7,7 @@
 
 #include "cli/command.h"
 #include "cli/registration.h"
+#include "manager/adapter.h"
 #include "manager/feed.h"
 #include "monitoring/board.h"
 #include "monitoring/usage.h"
@@ -45,7 +46,7 @@ class BoardSource {
 
   Status Begin() {
     const auto summary = run_.client.CallService<Summary>(kGetTaskSummary, SummaryRequest());
-    has_summaries_ = summary.status().code() != Code::kUnimplemented;
+    has_summaries_ = !IsLacking(summary.status());
     if (has_summaries_ && !summary.ok()) return summary.status();
     std::uint64_t tasks = 0;
     if (summary.ok()) {
@@ -99,8 +100,8 @@ class BoardSource {
 
   Status TakeSummary() {
     const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
-    // A Docker Engine or an earlier release leads now.
-    if (reply.status().code() == Code::kUnimplemented) {
+    // A Docker Engine leads now.
+    if (IsLacking(reply.status())) {
       has_summaries_ = false;
       Follow(false);
       return Status::Ok();

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "manager/adapter.h"
 #include "manager/resolve.h"
 #include "output/words.h"
 #include "storage/volume_transfers.h"
@@ -152,7 +153,7 @@ Result<DataToRetire> FindDataToRetire(Client& client, const pb::Node& node) {
   const bool is_up = node.status().state() == pb::NodeStatus::READY;
   const auto found = ListDataOnNode(client, node, is_up);
   DataToRetire data;
-  if (found.status().code() == Code::kUnimplemented) {
+  if (IsLacking(found.status())) {
     data.doubts.push_back(found.status().message());
     return data;
   }
@@ -176,8 +177,7 @@ Result<DataToRetire> FindDataToRetire(Client& client, const pb::Node& node) {
 }
 
 // The node is not paused during the moves. On a paused node, a task that crashes or whose move
-// fails could not restart, and in a cluster with defaults 1 or 2 (`cluster update --defaults`) it
-// might start elsewhere without its data.
+// fails could not restart.
 Status MoveVolumesAway(Invocation& run, const pb::Node& node) {
   const std::string name = NodeForHint(run.client, node);
   std::set<std::string> tried;
@@ -195,7 +195,7 @@ std::vector<LocalVolume> DataOnNode(Invocation& run, const pb::Node& node, bool 
     for (const std::string& warning : found->warnings()) run.Warn(warning);
     return ExistingCopies(*found);
   }
-  if (found.status().code() == Code::kUnimplemented) {
+  if (IsLacking(found.status())) {
     pb::ListTasksRequest::Filters filters;
     filters.add_node_ids(node.id());
     const auto tasks = ListTasks(run.client, filters);
@@ -214,7 +214,7 @@ std::vector<LocalVolume> DataOnThisNode(Invocation& run) {
   Result<Payload> reply = Status(Code::kUnavailable, "the node does not answer");
   if (answer.ok() && (*answer)->Wait(kListTimeout)) reply = (*answer)->Take();
   swarmd::v1::NodeVolumeResponse response;
-  if (!reply.ok() && reply.status().code() != Code::kUnimplemented) {
+  if (!reply.ok() && !IsLacking(reply.status())) {
     run.Warn("this machine keeps its volumes, but cannot list them: " + reply.status().message());
   }
   std::vector<LocalVolume> copies;
@@ -233,7 +233,7 @@ void WarnOfDrainedData(Invocation& run, const pb::Node& node) {
   // Give the advice for left-behind data too, because the scheduler may already have placed the
   // tasks on other nodes.
   if (!needed && std::ranges::none_of(copies, WasLeftBehind)) return;
-  if (!needed || !ClusterKeepsData(run.client)) {
+  if (!needed) {
     run.err +=
         "Its tasks start on other nodes without it.\n"
         "`swarmctl service ps SERVICE` then says how to get it back.\n"
@@ -257,10 +257,6 @@ void WarnOfDrainedData(Invocation& run, const pb::Node& node) {
 void WarnOfRemovedData(Invocation& run, const std::vector<LocalVolume>& copies) {
   NameDataLeft(run, "Warning: this data stays on the machine of the removed node:", copies);
   if (std::ranges::none_of(copies, HoldsDataOfSlot)) return;
-  if (!ClusterKeepsData(run.client)) {
-    run.err += "Its tasks run on other nodes without it.\n";
-    return;
-  }
   run.err +=
       "Its tasks wait. Restore a volume with `swarmctl volume import NAME FILE`, or abandon it "
       "with `swarmctl volume forget NAME --node " +

@@ -6,9 +6,9 @@
 
 #include "conditions/labels.h"
 #include "constraint/availability.h"
-#include "defaults/defaults.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "peers/peers.h"
 #include "plugin_list/plugin_list.h"
 
 namespace swarm::ctl {
@@ -76,9 +76,7 @@ void PrintStatus(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage, Tab
 }  // namespace
 
 std::string SwarmdVersionOf(const pb::Node& node) {
-  const auto& labels = node.description().engine().labels();
-  const auto found = labels.find(std::string(defaults::kAgentVersionLabel));
-  return found == labels.end() ? "" : OneLine(found->second);
+  return OneLine(std::string(peers::ReleaseOf(node.description())));
 }
 
 std::vector<std::string> ErrorsOf(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage) {

@@ -9,7 +9,7 @@
 
 namespace swarm::ctl {
 
-// The version of swarmd that the node reports; "" for Docker Engines and for swarmd before 0.2.0.
+// The version of swarmd that the node reports; "" for a Docker Engine or a node without an agent.
 std::string SwarmdVersionOf(const ::docker::swarmkit::v1::Node& node);
 
 // What is wrong with a node that is READY: "executor docker is unavailable: REASON" for each

@@ -92,10 +92,7 @@ void PrintGroups(Invocation& run, const std::vector<PluginGroup>& groups) {
     PrintItems(run, "Workers:", FirstNodes(run, group.workers));
     if (!group.release.empty()) PrintItems(run, "Version:", {group.release});
     if (group.names.empty()) {
-      PrintItems(
-          run, "Plugins:",
-          {group.release.empty() ? "unknown (a Docker Engine, or a node that has not reported)"
-                                 : "unknown (this version does not report them)"});
+      PrintItems(run, "Plugins:", {"unknown (a Docker Engine, or a node that has not reported)"});
     } else if (&group == &first || run.flags.Bool("no-trunc")) {
       PrintItems(run, "Plugins:", group.names);
     } else {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cli/registration.h"
+#include "manager/adapter.h"
 #include "output/listing.h"
 #include "plugins/cluster_plugins.h"
 #include "swarmd/v1/plugins.pb.h"
@@ -70,7 +71,7 @@ Status ListPlugins(Invocation& run) {
 
   auto programs = run.client.CallService<api::ListPluginsResponse>("/swarmd.v1.Plugins/ListPlugins",
                                                                    api::ListPluginsRequest());
-  if (programs.status().code() == Code::kUnimplemented) programs = NoExternalPluginsError();
+  if (IsLacking(programs.status())) programs = NoExternalPluginsError();
   if (!programs.ok()) {
     if (form != Form::kText || programs.status().code() != Code::kFailedPrecondition) {
       return programs.status();

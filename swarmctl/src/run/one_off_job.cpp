@@ -12,6 +12,7 @@
 
 #include "base/encoding.h"
 #include "jobs/one_off.h"
+#include "manager/adapter.h"
 #include "manager/resolve.h"
 #include "project/labels.h"
 #include "service_data/labels.h"
@@ -45,7 +46,7 @@ std::string NewRunName(const std::string& service) {
 
 Status ListCopiesOf(Client& client, const pb::Service& service, Replica* replica) {
   const auto listed = ListLocalVolumes(client, {});
-  if (listed.status().code() == Code::kUnimplemented) return Status::Ok();
+  if (IsLacking(listed.status())) return Status::Ok();
   SWARM_RETURN_IF_ERROR(listed.status());
   for (const LocalVolume& copy : listed->volumes()) {
     const NodeVolume& volume = copy.volume();

@@ -49,17 +49,17 @@ void KeepOnly(const std::string& key, convert::Stack* stack) {
 // Runs the steps of a deployment, but stops before the service is written.
 Result<pb::Service> PrepareService(Invocation& run, const compose::Project& project,
                                    const pb::ListServicesResponse& stored) {
-  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ConvertProject(run, project, true));
+  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ConvertProject(run, project));
   KeepOnly(project.service, &stack);
   SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, stack));
   const MountReport mounts = PlaceMounts(facts, &stack);
   for (const std::string& warning : mounts.warnings) run.Warn(warning);
   if (!mounts.errors.empty()) return Bad(Escaped(mounts.errors.front()));
   for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
-  if (facts.has_data_rules) SWARM_RETURN_IF_ERROR(LabelProjectNode(run, stored, &stack));
+  SWARM_RETURN_IF_ERROR(LabelProjectNode(run, facts, stored, &stack));
   SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
   SWARM_RETURN_IF_ERROR(images.Build());
-  SWARM_ASSIGN_OR_RETURN(const auto state, ReadClusterState(run.client, stack, facts.keeps_data));
+  SWARM_ASSIGN_OR_RETURN(const auto state, ReadClusterState(run.client, stack));
   Plan plan = MakePlan(stack, state, false, run.now);
   for (const std::string& warning : plan.warnings) run.Warn(warning);
   if (plan.errors.empty()) plan.errors = plan.obstacles;

@@ -356,8 +356,8 @@ Status Rollback(Invocation& run) {
   question.set_service_id(service.id());
   const auto target = run.client.CallService<swarmd::v1::GetRollbackTargetResponse>(
       ReleasesMethod("GetRollbackTarget"), question);
-  if (target.status().code() != Code::kUnimplemented) SWARM_RETURN_IF_ERROR(target.status());
-  if (!target.ok() || !target->known() || (!target->has_spec() && !service.has_previous_spec())) {
+  SWARM_RETURN_IF_ERROR(target.status());
+  if (!target->known() || (!target->has_spec() && !service.has_previous_spec())) {
     return UndoLastUpdate(run, service);
   }
   if (!target->has_spec()) {

@@ -6,6 +6,7 @@
 
 #include "jobs/completion.h"
 #include "kit/caller.h"
+#include "manager/adapter.h"
 #include "manager/cluster_facts.h"
 #include "manager/payloads.h"
 #include "network_report/encryption.h"
@@ -30,8 +31,8 @@ Result<bool> HasContent(Client& client, const pb::Secret& stored, const std::str
   const auto validated =
       client.CallService<validation::Response>(validation::kValidateDeployment, request);
   Status answer = validated.status();
-  if (answer.code() == Code::kUnimplemented) {
-    // The leader has no validation RPC, so send the update itself. Such a leader compares the
+  if (IsLacking(answer)) {
+    // A Docker Engine has no validation RPC, so send the update itself. It compares the
     // content before it checks the version.
     answer = client.Call<pb::UpdateSecretResponse>("UpdateSecret", update).status();
   } else if (answer.ok() && !validated->refusals().empty()) {
@@ -76,8 +77,8 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
   return Status::Ok();
 }
 
-// Fills `state->given_up` and `state->completed`. `revives` is true if an update of a service
-// restarts the slots that the restart policy has given up on.
+// Fills `state->given_up` and `state->completed`. `revives` is true if the command also restarts
+// the slots of services that the restart policy has given up on, and not only those of jobs.
 Status FindEndedServices(Client& client, const std::string& stack, bool revives,
                          ClusterState* state) {
   std::vector<std::string> ids;
@@ -120,21 +121,21 @@ bool HasUnencryptedIngress(Client& client, const convert::Stack& stack, const Cl
 
 }  // namespace
 
-Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack,
-                                      bool keeps_data) {
+Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack) {
+  const bool deploys = !stack.services.empty();
   ClusterState out;
   SWARM_ASSIGN_OR_RETURN(out.services, AllServices(client));
   SWARM_ASSIGN_OR_RETURN(out.networks, client.Call<pb::ListNetworksResponse>(
                                            "ListNetworks", pb::ListNetworksRequest()));
   // Earlier deployments may have stored project files as secrets.
-  if (keeps_data || !stack.secrets.empty()) {
+  if (deploys) {
     SWARM_ASSIGN_OR_RETURN(out.secrets, Secrets::List(client));
   }
   if (!stack.configs.empty()) {
     SWARM_ASSIGN_OR_RETURN(out.configs, Configs::List(client));
   }
   SWARM_RETURN_IF_ERROR(CompareSecrets(client, stack, &out));
-  SWARM_RETURN_IF_ERROR(FindEndedServices(client, stack.name, keeps_data, &out));
+  SWARM_RETURN_IF_ERROR(FindEndedServices(client, stack.name, deploys, &out));
   out.has_unencrypted_ingress = HasUnencryptedIngress(client, stack, out);
   out.facts = ReadClusterFacts(client, false);
   return out;

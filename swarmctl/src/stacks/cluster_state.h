@@ -43,9 +43,8 @@ struct ClusterState {
   services::ClusterFacts facts;
 };
 
-// Changes nothing in the cluster. `keeps_data` says whether the cluster has defaults 3 (`swarmctl
-// cluster update --defaults`).
-Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack, bool keeps_data);
+// Changes nothing in the cluster. For a rollback, `stack` has only a name.
+Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack);
 
 Result<pb::ListServicesResponse> AllServices(Client& client);
 // Lists the stack's services. A blank `stack` is an error, because a label filter without a value

@@ -4,10 +4,8 @@
 #include <map>
 
 #include "image/calls.h"
-#include "manager/label_check.h"
 #include "output/words.h"
 #include "registry/reference.h"
-#include "service_data/labels.h"
 #include "storage/local_volumes.h"
 #include "storage/volume_notices.h"
 
@@ -49,16 +47,6 @@ void AddImageVolumes(Invocation& run, const Plan& plan, DataPlanRequest* request
 
 }  // namespace
 
-bool LeaderKnowsLabel(Client& client, std::string_view key) {
-  const auto known = AskForLabels(client);
-  return known.ok() &&
-         std::ranges::any_of(known->labels(), [key](const auto& one) { return one.key() == key; });
-}
-
-bool LeaderHasDataRules(Client& client) {
-  return LeaderKnowsLabel(client, service_data::kMachineLabel);
-}
-
 Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   DataPlanRequest request;
   request.set_stack(stack);
@@ -78,9 +66,8 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   if (!answer.ok()) {
     // Continue without the plan: the leader still checks each write, and the nodes check each start
     // of a task.
-    if (answer.status().code() != Code::kUnimplemented)
-      plan->unchecked =
-          "the leader has not said what this means for data: " + OneLine(answer.status().message());
+    plan->unchecked =
+        "the leader has not said what this means for data: " + OneLine(answer.status().message());
     return Status::Ok();
   }
   for (const swarmd::v1::VolumeNotice& notice : answer->notices()) {

@@ -3,17 +3,11 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "cli/command.h"
 #include "stacks/plan.h"
 
 namespace swarm::ctl {
-
-// Returns whether a plugin of the leader declares the label, and so has the label's feature.
-bool LeaderKnowsLabel(Client& client, std::string_view key);
-// Returns false for a leader before release 0.4.0, where swarmctl has to approximate the rules.
-bool LeaderHasDataRules(Client& client);
 
 // Adds the leader's refusals to the plan's errors, and its other notices to `plan->data`. If a
 // service takes over the data of a service that is no longer in the files, the old service is added

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -22,7 +23,6 @@
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
-#include "stacks/older_leaders.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
 #include "stacks/project_label.h"
@@ -31,6 +31,7 @@
 #include "stacks/rollback.h"
 #include "stacks/validate.h"
 #include "swarmd/v1/grants.pb.h"
+#include "volumes/labels.h"
 #include "wait/failure_cause.h"
 #include "wait/wait.h"
 
@@ -78,13 +79,42 @@ Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
 }
 
 // Labels the services without `deploy`, so that, as under Compose, a failing health check does not
-// stop a task that was never healthy. Call it only if the leader runs release 0.4.0 or later,
-// because an older leader refuses this label from a deployer.
+// stop a task that was never healthy.
 void LabelComposeServices(convert::Stack* stack) {
   for (auto& [key, service] : stack->services) {
     if (service.has_deploy || IsJob(service.spec)) continue;
     (*service.spec.mutable_annotations()->mutable_labels())[reasons::kMayStartUnhealthyLabel] =
         "true";
+  }
+}
+
+// Keeps the label swarm.volumes.near where a deployment once added it, because an unchanged file
+// would otherwise change the service. Such a service shares a volume with another service, and its
+// label names further volumes of the stack. Any other value came from the file, and goes with it.
+void KeepNearLabels(const pb::ListServicesResponse& stored, convert::Stack* stack) {
+  std::map<std::string, std::set<std::string>> users;  // the names of services, by volume
+  for (const auto& [key, service] : stack->services) {
+    for (const pb::Mount& mount : service.spec.task().container().mounts()) {
+      if (mount.type() == pb::Mount::VOLUME && !mount.source().empty())
+        users[mount.source()].insert(service.spec.annotations().name());
+    }
+  }
+  for (auto& [key, service] : stack->services) {
+    const std::string& name = service.spec.annotations().name();
+    const auto old = std::ranges::find(stored.services(), name, &NameOf<pb::Service>);
+    if (old == stored.services().end()) continue;
+    const auto& labels = old->spec().annotations().labels();
+    const auto label = labels.find(std::string(volumes::kNearLabel));
+    const auto is_shared = [&name](const auto& volume) {
+      return volume.second.size() > 1 && volume.second.contains(name);
+    };
+    const auto is_of_others = [&](const std::string& volume) {
+      return users.contains(volume) && !users.at(volume).contains(name);
+    };
+    // A label that the file sets is not overwritten.
+    if (label != labels.end() && std::ranges::any_of(users, is_shared) &&
+        std::ranges::all_of(Split(label->second, ','), is_of_others))
+      service.spec.mutable_annotations()->mutable_labels()->insert(*label);
   }
 }
 
@@ -140,7 +170,8 @@ class Deployment {
     if (stored_.services().empty()) SWARM_RETURN_IF_ERROR(CheckGrantCovers(run_, stack_.name));
     if (run_.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run_, stack_.name));
     SWARM_ASSIGN_OR_RETURN(facts_, ReadMountFacts(run_, stack_));
-    SWARM_RETURN_IF_ERROR(CheckLeaderSupportsFlags(run_, facts_, stack_.name));
+    if (run_.flags.Bool("together") && !facts_.has_data_rules())
+      return facts_.data_rules.WithContext("--together cannot move stack " + Escaped(stack_.name));
 
     // Complete the services of the files with mounts, labels and images.
     AdaptMounts();
@@ -173,23 +204,19 @@ class Deployment {
   }
 
   Status AddLabels() {
-    LabelNearVolumes(facts_, stored_, &stack_);
-    if (!facts_.has_data_rules) return Status::Ok();
-    SWARM_RETURN_IF_ERROR(LabelProjectNode(run_, stored_, &stack_));
+    KeepNearLabels(stored_, &stack_);
     LabelComposeServices(&stack_);
-    return Status::Ok();
+    return LabelProjectNode(run_, facts_, stored_, &stack_);
   }
 
   Status ReadState() {
-    SWARM_ASSIGN_OR_RETURN(state_, ReadClusterState(run_.client, stack_, facts_.keeps_data));
-    if (facts_.has_data_rules && !stored_.services().empty())
-      ReadDigests(run_, stack_.name, &state_);
+    SWARM_ASSIGN_OR_RETURN(state_, ReadClusterState(run_.client, stack_));
+    if (!stored_.services().empty()) ReadDigests(run_, stack_.name, &state_);
     return Status::Ok();
   }
 
   void PlanChanges(WallTime now) {
     plan_ = MakePlan(stack_, state_, run_.flags.Bool("prune"), now);
-    OrderVolumeUsers(facts_, state_, &plan_);
   }
 
   // Prints the warnings and notes, and fails if the plan has errors or the managers refuse it.

@@ -79,9 +79,8 @@ Status WatchStack(Invocation& run) {
   SWARM_RETURN_IF_ERROR(CheckNotBlank("the stack's name", stack));
   const auto end = WatchRollout(run, stack, "");
   if (end.ok() && !end->status.ok()) return end->status;
-  if (const Code code = end.status().code(); !end.ok() && code != Code::kNotFound &&
-                                             code != Code::kUnimplemented &&
-                                             code != Code::kPermissionDenied)
+  if (const Code code = end.status().code();
+      !end.ok() && code != Code::kNotFound && code != Code::kPermissionDenied)
     return end.status();
   // Fall back to polling the history. Only the history has the outcome of a release that was
   // deployed without --wait, or that a swarmctl runs instead of the leader.

@@ -8,6 +8,8 @@
 #include "access/local_socket.h"
 #include "access/remote.h"
 #include "base/fd.h"
+#include "manager/adapter.h"
+#include "peers/peers.h"
 #include "stacks/cluster_state.h"
 #include "swarmd/v1/membership.pb.h"
 
@@ -50,19 +52,30 @@ bool ProcessSees(const std::string& process, std::filesystem::path path) {
          std::filesystem::equivalent(path, root + target, error);
 }
 
+// Returns the ID of the node that answers, or "" if it cannot be told.
+Result<std::string> ConnectedNodeId(Client& client) {
+  const auto member = client.CallService<swarmd::v1::MembershipResponse>(
+      "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
+  if (IsUnanswered(member.status())) return member.status();
+  if (!IsLacking(member.status())) return member.ok() ? member->node_id() : std::string();
+  // A Docker Engine does not tell its ID, but only managers have a control socket.
+  SWARM_ASSIGN_OR_RETURN(auto engines, ListManagerNodes(client));
+  std::erase_if(engines,
+                [](const pb::Node& node) { return !peers::IsDockerEngine(node.description()); });
+  return engines.size() == 1 ? engines.front().id() : std::string();
+}
+
 }  // namespace
 
 Result<LocalNode> FindLocalNode(Invocation& run) {
   const std::string address = run.flags.String("socket");
   if (IsRemoteAddress(address)) return LocalNode();
-  const auto member = run.client.CallService<swarmd::v1::MembershipResponse>(
-      "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
-  if (IsUnanswered(member.status())) return member.status();
-  if (!member.ok()) return LocalNode();
+  SWARM_ASSIGN_OR_RETURN(const std::string id, ConnectedNodeId(run.client));
+  if (id.empty()) return LocalNode();
   const std::string process = "/proc/" + std::to_string(ListeningProcess(address));
-  if (!FirstLineOfFile(process + "/comm").starts_with("swarmd")) return LocalNode();
-  return LocalNode{member->node_id(),
-                   [process](const std::string& path) { return ProcessSees(process, path); }};
+  const std::string program = FirstLineOfFile(process + "/comm");
+  if (!program.starts_with("swarmd") && program != "dockerd") return LocalNode();
+  return LocalNode{id, [process](const std::string& path) { return ProcessSees(process, path); }};
 }
 
 }  // namespace swarm::ctl

@@ -7,10 +7,9 @@
 
 #include "compose/paths.h"
 #include "constraint/constraint.h"
-#include "defaults/defaults.h"
+#include "manager/adapter.h"
 #include "project/labels.h"
 #include "stacks/cluster_state.h"
-#include "stacks/data_plan.h"
 #include "stacks/mount_locations.h"
 #include "storage/local_volumes.h"
 
@@ -86,7 +85,7 @@ Status ReadEarlierLocations(Invocation& run, const convert::Stack& stack, MountF
   }
   if (!any_path) return Status::Ok();
   const auto listed = ListLocalVolumes(run.client, swarmd::v1::ListLocalVolumesRequest());
-  if (listed.status().code() == Code::kUnimplemented) {
+  if (IsLacking(listed.status())) {
     run.Warn(
         "the leader does not list local volumes, so this deployment cannot find data that an "
         "earlier `stack rm` left in the project's folders");
@@ -94,7 +93,7 @@ Status ReadEarlierLocations(Invocation& run, const convert::Stack& stack, MountF
   }
   SWARM_RETURN_IF_ERROR(listed.status());
   facts->volumes.assign(listed->volumes().begin(), listed->volumes().end());
-  if (facts->has_data_rules) DropLocationsOnRemovedNodes(facts);
+  DropLocationsOnRemovedNodes(facts);
   return Status::Ok();
 }
 
@@ -118,19 +117,14 @@ const pb::Mount* MountFacts::StoredMount(const pb::ServiceSpec& spec,
 
 Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) {
   MountFacts out;
-  const auto found =
-      run.client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
-  out.keeps_data = found.ok() && !found->clusters().empty() &&
-                   defaults::KeepsData(defaults::DefaultsOf(&found->clusters(0)));
-  out.has_data_rules = out.keeps_data && LeaderHasDataRules(run.client);
+  out.data_rules = CheckLeaderHas(run.client, peers::kLocalVolumes);
+  if (!IsLacking(out.data_rules)) SWARM_RETURN_IF_ERROR(out.data_rules);
   const auto binds = [](const auto& service) { return !service.second.binds.empty(); };
-  if (std::ranges::none_of(stack.services, binds) && !IsUnanswered(found.status())) return out;
-  SWARM_RETURN_IF_ERROR(found.status());
+  if (std::ranges::none_of(stack.services, binds)) return out;
   SWARM_ASSIGN_OR_RETURN(out.here, FindLocalNode(run));
   SWARM_ASSIGN_OR_RETURN(
       auto nodes, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
   for (pb::Node& node : *nodes.mutable_nodes()) out.nodes[node.id()].Swap(&node);
-  if (!out.keeps_data) return out;
   SWARM_ASSIGN_OR_RETURN(auto all, AllServices(run.client));
   for (pb::Service& service : *all.mutable_services()) out.services[NameOf(service)].Swap(&service);
   SWARM_RETURN_IF_ERROR(ReadEarlierLocations(run, stack, &out));

@@ -13,11 +13,8 @@
 
 namespace swarm::ctl {
 
-// With defaults 3 (`swarmctl cluster update --defaults`), tasks stay with the data in their mounts.
 struct MountFacts {
-  bool keeps_data = false;  // whether the cluster has defaults 3
-  // True if `keeps_data` is true and the leader has release 0.4.0 or later.
-  bool has_data_rules = false;
+  Status data_rules;  // OK if the leader keeps tasks with their data, and otherwise the reason
   // The rest is read only if the stack's mounts need it.
   LocalNode here;
   std::map<std::string, pb::Node> nodes;        // by ID
@@ -26,6 +23,7 @@ struct MountFacts {
   // The IDs of the nodes on which each service's slots ran last, by service name.
   std::map<std::string, std::set<std::string>> last_nodes;
 
+  bool has_data_rules() const { return data_rules.ok(); }
   std::string Hostname(const std::string& node_id) const;
   // Returns the mount at `target` of the stored service with the name of `spec`, or null.
   const pb::Mount* StoredMount(const pb::ServiceSpec& spec, const std::string& target) const;

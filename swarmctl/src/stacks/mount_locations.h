@@ -40,8 +40,7 @@ void LabelLocation(const std::string& path, const MountLocation& location, pb::S
 std::string NameForPath(const std::string& stack, const std::string& path);
 
 // Returns the stored mount for `bind` if it has no location label, because it was deployed with
-// Docker's client or before the cluster had defaults 3 (`swarmctl cluster update --defaults`).
-// Otherwise it returns null.
+// Docker's client or by an earlier swarmctl. Otherwise it returns null.
 const pb::Mount* UnlabelledBind(const MountFacts& facts, const pb::ServiceSpec& spec,
                                 const convert::Bind& bind);
 

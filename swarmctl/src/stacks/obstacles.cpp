@@ -277,8 +277,7 @@ std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
   constexpr std::array kSteps = {TryConstraints, TryPlatform,      TryExecutor,    TryReservations,
                                  TryDrivers,     TryOciPrivileges, TryPermissions, TryOciMounts,
                                  TryOciProcess,  TryOciNamespaces, TryOciOutput};
-  const constraint::ExecutorNeed executor(spec.task(), &spec.annotations(),
-                                          cluster.requires_images);
+  const constraint::ExecutorNeed executor(spec.task(), &spec.annotations());
   Finding nearest;
   std::size_t furthest = 0;
   bool all_known = true;

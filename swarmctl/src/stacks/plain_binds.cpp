@@ -1,5 +1,4 @@
-// Handles the bind mounts that keep their sources: mounts with an absolute source, and all bind
-// mounts unless the cluster has defaults 3 (`swarmctl cluster update --defaults`).
+// Handles the bind mounts with an absolute source, which they keep.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -19,24 +18,6 @@ bool RunsOnlyHere(const MountFacts& facts, const pb::ServiceSpec& spec, const st
          });
 }
 
-// Returns what can go wrong with the bind mount and how to fix it, or "".
-std::string WarningForPlainBind(const MountFacts& facts, const pb::ServiceSpec& spec,
-                                const convert::Bind& bind) {
-  const pb::Mount& mount = spec.task().container().mounts(bind.mount);
-  const SourceKind kind = KindOfSource(mount.source());
-  if (RunsOnlyHere(facts, spec, mount.source())) {
-    const bool rejected = kind == SourceKind::kMissing && bind.creates &&
-                          !mount.bind_options().createmountpoint() &&
-                          !IsSystemSource(mount.source());
-    return rejected ? mount.source() + " does not exist, so the tasks are rejected; create it" : "";
-  }
-  if (bind.path.empty()) return "";
-  return absl::StrCat(bind.path,
-                      " is not copied to the nodes, so a task has its content only on a node ",
-                      "that has ", mount.source(), "; use ",
-                      kind == SourceKind::kFile ? "`configs`" : "a named volume or `configs`");
-}
-
 // Returns a warning if tasks may not see the content that the source has on this machine, or "".
 std::string AdaptAbsoluteBind(const MountFacts& facts, const std::string& project,
                               const pb::ServiceSpec& spec, pb::Mount* mount) {
@@ -54,7 +35,7 @@ std::string AdaptAbsoluteBind(const MountFacts& facts, const std::string& projec
   if (known || !content || RunsOnlyHere(facts, spec, source)) return "";
   if (in_project)
     return source + " is absolute, so it is not copied to the nodes; use a relative path";
-  if (file || facts.has_data_rules || volumes::IsPerNode(spec)) return "";
+  if (file || facts.has_data_rules() || volumes::IsPerNode(spec)) return "";
   return absl::StrCat(
       source, " has files here, but a node that lacks it creates an empty folder; ",
       "if the tasks need them, add the constraint node.hostname==", facts.Hostname(facts.here.id));
@@ -64,18 +45,6 @@ std::string AdaptAbsoluteBind(const MountFacts& facts, const std::string& projec
 
 bool IsSystemSource(const std::string& written) {
   return volumes::IsSystemPath(compose::CleanPath(written));
-}
-
-void WarnOfPlainBinds(const MountFacts& facts, const convert::Stack& stack, MountReport* report) {
-  for (const auto& [key, service] : stack.services) {
-    for (const convert::Bind& bind : service.binds) {
-      const std::string harm = WarningForPlainBind(facts, service.spec, bind);
-      if (harm.empty()) continue;
-      report->warnings.push_back(
-          absl::StrCat(bind.place, ": services.", key, ": ", harm,
-                       ", or see `swarmctl cluster update default --defaults 3 --dry-run`"));
-    }
-  }
 }
 
 void AllowFolderCreation(const MountFacts& facts, const pb::ServiceSpec& spec, bool if_new,

@@ -137,6 +137,8 @@ class Planner {
       service.place = step.where.substr(0, step.where.find(':'));
       WarnOfService(step, ReportObstacle(service, step));
     }
+    // A rollback is often urgent, so a service that can run nowhere must not block it.
+    plan_.warnings.append_range(std::exchange(plan_.obstacles, {}));
     AddEffects();
     return std::move(plan_);
   }
@@ -185,15 +187,14 @@ class Planner {
   }
 
   // Turns a bridge network into an overlay network. Under Compose, a bridge network connects all
-  // its services, and across nodes only an overlay does that. If the stack does not follow
-  // Compose's rules, or no node supports overlays, this function keeps the driver and warns.
+  // its services, and across nodes only an overlay does that. If no node supports overlays, this
+  // function keeps the driver and warns.
   pb::NetworkSpec ForCluster(const std::string& where, pb::NetworkSpec spec) {
     if (spec.driver_config().name() != "bridge") return spec;
     const auto lacks_overlay = [](const pb::Node& node) {
       return node.has_description() && !constraint::HasPlugin(node, "Network", "overlay");
     };
-    if (!stack_.follows_compose ||
-        (!facts_.nodes.empty() && std::ranges::all_of(facts_.nodes, lacks_overlay))) {
+    if (!facts_.nodes.empty() && std::ranges::all_of(facts_.nodes, lacks_overlay)) {
       Warn(where,
            "the driver bridge connects containers only within one Docker Engine, and does not work "
            "with the executor oci; use overlay");
@@ -479,8 +480,7 @@ class Planner {
     const auto place = service.key_places.find(obstacle->key);
     const bool has_no_tasks = step.spec.has_replicated() && step.spec.replicated().replicas() == 0;
     // An obstacle of an unchanged service must not block changes to the other services.
-    const bool refused = stack_.follows_compose && obstacle->certain && !has_no_tasks &&
-                         step.action != Action::kNone;
+    const bool refused = obstacle->certain && !has_no_tasks && step.action != Action::kNone;
     std::vector<std::string>& list = refused ? plan_.obstacles : plan_.warnings;
     list.push_back(absl::StrCat(place == service.key_places.end() ? service.place : place->second,
                                 ": service ", step.name(), ": ", kRunsNowhere, obstacle->text));
@@ -494,8 +494,8 @@ class Planner {
     for (const PortClash& clash : FindPortClashes(specs, facts_)) {
       const ServiceStep& step = plan_.services[clash.service];
       const ServiceStep& other = plan_.services[clash.other];
-      const bool refused = stack_.follows_compose && clash.certain &&
-                           (step.action != Action::kNone || other.action != Action::kNone);
+      const bool refused =
+          clash.certain && (step.action != Action::kNone || other.action != Action::kNone);
       std::vector<std::string>& list = refused ? plan_.obstacles : plan_.warnings;
       list.push_back(absl::StrCat(
           step.where, ": port ", clash.port, " is also published by service ", other.key,

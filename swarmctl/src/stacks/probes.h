@@ -1,4 +1,4 @@
-// Validates a service on a leader that has no validation RPC.
+// Validates a service with SwarmKit's calls, for a Docker Engine or a very large deployment.
 #pragma once
 
 #include "manager/client.h"

@@ -10,7 +10,6 @@
 #include "project/labels.h"
 #include "service_data/labels.h"
 #include "stacks/cluster_state.h"
-#include "stacks/data_plan.h"
 #include "stacks/local_node.h"
 
 namespace swarm::ctl {
@@ -45,9 +44,8 @@ Result<std::string> OwnHostname(Invocation& run) {
 
 }  // namespace
 
-Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
-                        convert::Stack* stack) {
-  const bool leader_knows_label = LeaderKnowsLabel(run.client, project::kNodeLabel);
+Status LabelProjectNode(Invocation& run, const MountFacts& facts,
+                        const pb::ListServicesResponse& stored, convert::Stack* stack) {
   const bool together = run.flags.Bool("together");
   std::map<std::string, pb::ServiceSpec> before;
   std::optional<std::string> machine;
@@ -65,11 +63,11 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
     // replicas was left unlabelled only because of those replicas. It gets the label once the file
     // no longer asks for several replicas.
     const bool was_spread = is_project && old.replicated().replicas() > 1;
-    const bool in_project = leader_knows_label && !AsksForCluster(*stack, key) &&
-                            (is_new || together || was_spread || project::HasNodeLabel(old));
+    const bool joins = facts.has_data_rules() && (is_new || together || was_spread);
+    const bool in_project = !AsksForCluster(*stack, key) && (joins || project::HasNodeLabel(old));
     // A port at 127.0.0.1 means this machine, even with `replicas: 1` or in an older stack.
     const bool has_port = privileges::ServesAtLoopback(service.spec);
-    const bool needs_machine = !in_project && has_port &&
+    const bool needs_machine = facts.has_data_rules() && !in_project && has_port &&
                                (!privileges::ServesAtLoopback(old) || project::HasNodeLabel(old));
     if (!machine && (in_project || needs_machine)) {
       SWARM_ASSIGN_OR_RETURN(machine, OwnHostname(run));

@@ -5,12 +5,14 @@
 
 #include "cli/command.h"
 #include "convert/stack.h"
+#include "stacks/mount_facts.h"
 
 namespace swarm::ctl {
 
 // A stored service without the label swarm.project-node gets it only with --together, so that the
-// service stays where it is.
-Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
-                        convert::Stack* stack);
+// service stays where it is. Under a leader without the data rules, services keep their labels but
+// get no new ones, because the next leader would then move their tasks.
+Status LabelProjectNode(Invocation& run, const MountFacts& facts,
+                        const pb::ListServicesResponse& stored, convert::Stack* stack);
 
 }  // namespace swarm::ctl

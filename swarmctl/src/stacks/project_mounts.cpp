@@ -140,8 +140,8 @@ class MountPlacer {
     // The services' names, by the description of the location that they get.
     std::map<std::string, std::set<std::string>> users;
     for (const PathUse& use : path.uses) {
-      // Let a service keep its own location: before the cluster had defaults 3 (`swarmctl cluster
-      // update --defaults`), two services may have got folders on different nodes.
+      // Let a service keep its own location: two services that Docker's client deployed may have
+      // got folders on different nodes.
       const MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
       const bool keeps = chosen->has_data() && (own.kind == Kind::kVolume || HasUsedBind(use, own));
       const MountLocation& location = keeps ? own : *chosen;
@@ -435,7 +435,7 @@ class MountPlacer {
     }
     for (; !service->binds.empty(); service->binds.pop_back()) {
       const convert::Bind& bind = service->binds.back();
-      if (report_.errors.empty() && !facts_.has_data_rules)
+      if (report_.errors.empty() && !facts_.has_data_rules())
         WarnOfOtherSource({&key, &service->spec, &bind});
       if (replaced_.contains(&bind)) {
         task->mutable_container()->mutable_mounts()->DeleteSubrange(bind.mount, 1);
@@ -474,11 +474,6 @@ class MountPlacer {
 }  // namespace
 
 MountReport PlaceMounts(const MountFacts& facts, convert::Stack* stack) {
-  if (!facts.keeps_data) {
-    MountReport report;
-    WarnOfPlainBinds(facts, *stack, &report);
-    return report;
-  }
   return MountPlacer(facts, stack).Run();
 }
 

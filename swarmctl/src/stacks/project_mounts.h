@@ -16,12 +16,10 @@ struct MountReport {
 };
 
 // Changes the mounts, secrets, labels and constraints of the stack's services, and consumes their
-// `binds`. Reads this machine's files, but writes none. Unless the cluster has defaults 3
-// (`swarmctl cluster update --defaults`), it only warns.
+// `binds`. Reads this machine's files, but writes none.
 MountReport PlaceMounts(const MountFacts& facts, convert::Stack* stack);
 
-// The parts of PlaceMounts for the binds that keep their sources, in plain_binds.cpp.
-void WarnOfPlainBinds(const MountFacts& facts, const convert::Stack& stack, MountReport* report);
+// The part of PlaceMounts for the binds that keep their sources, in plain_binds.cpp.
 void AdaptAbsoluteBinds(const MountFacts& facts, convert::Stack* stack, MountReport* report);
 
 // Returns whether the source is part of the system, such as a socket, rather than a data folder.

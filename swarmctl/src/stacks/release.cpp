@@ -11,6 +11,7 @@
 #include <set>
 
 #include "domains/label.h"
+#include "manager/adapter.h"
 #include "output/words.h"
 #include "rollout/history.h"
 #include "rollout/rollout.h"
@@ -99,9 +100,12 @@ Result<bool> ReleaseRun::Apply(const Plan& plan) {
   message.set_max_failures(MostFailures(run_.flags));
   std::random_device random;
   const std::string id = absl::StrCat(random(), "-", random());
-  const auto submitted = Submit(message, id);
-  is_run_by_leader_ = submitted.status().code() != Code::kUnimplemented;
-  if (is_run_by_leader_) {
+  is_run_by_leader_ = false;
+  if (message.ByteSizeLong() > rollout::kMaxPlanBytes) {
+    run_.Warn(
+        "the plan is larger than 900 KiB, so the release continues only while this command runs");
+  } else if (const auto submitted = Submit(message, id); !IsLacking(submitted.status())) {
+    is_run_by_leader_ = true;
     SWARM_RETURN_IF_ERROR(submitted.status());
     if (submitted->stale()) return false;
     begun_ = submitted->release();
@@ -113,11 +117,6 @@ Result<bool> ReleaseRun::Apply(const Plan& plan) {
 
 Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::ReleasePlan& plan,
                                                             const std::string& id) {
-  if (plan.ByteSizeLong() > rollout::kMaxPlanBytes) {
-    run_.Warn(
-        "the plan is larger than 900 KiB, so the release continues only while this command runs");
-    return Status(Code::kUnimplemented, "the plan is too large");
-  }
   swarmd::v1::ApplyReleaseRequest request;
   request.set_stack(stack_);
   request.set_id(id);
@@ -139,16 +138,6 @@ Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::Re
 
 Result<bool> ReleaseRun::Watch(const std::string& id) {
   const auto end = WatchRollout(run_, stack_, id);
-  // The manager or the leader that answers now runs an older swarmd without this call.
-  if (end.status().code() == Code::kUnimplemented) {
-    const auto releases = ListReleases(run_.client, stack_);
-    if (releases.ok() && (releases->empty() || releases->rbegin()->number() != begun_->number()))
-      return Status(Code::kAborted,
-                    "a later release has replaced this one; see `swarmctl stack history " +
-                        Escaped(stack_) + "`");
-    begun_.reset();
-    return false;
-  }
   if (!end.ok() && (IsUnanswered(end.status()) || end.status().cause() == Cause::kNoLeader)) {
     const bool may_undo =
         end.status().code() == Code::kCancelled && target_ == 0 && begun_->created();
@@ -173,8 +162,7 @@ Result<bool> ReleaseRun::Drive(const swarmd::v1::ReleasePlan& plan) {
     const auto begun = run_.client.CallService<swarmd::v1::BeginReleaseResponse>(
         ReleasesMethod("BeginRelease"), request);
     if (IsUnanswered(begun.status())) return begun.status();
-    if (!begun.ok() && begun.status().code() != Code::kUnimplemented)
-      run_.Warn("the release is not recorded: " + begun.status().message());
+    if (!begun.ok()) run_.Warn("the release is not recorded: " + begun.status().message());
     begun_ = begun.ok() ? *begun : swarmd::v1::BeginReleaseResponse();
   }
   if (atomic_ && begun_->number() == 0 && !plan.steps().empty())

@@ -13,11 +13,11 @@
 #include "base/task_times.h"
 #include "compose/paths.h"
 #include "convert/stack.h"
+#include "manager/adapter.h"
 #include "manager/payloads.h"
 #include "manager/releases.h"
 #include "output/words.h"
 #include "stacks/cluster_state.h"
-#include "stacks/data_plan.h"
 #include "stacks/mount_locations.h"
 #include "stacks/project_mounts.h"
 #include "storage/local_volumes.h"
@@ -106,7 +106,7 @@ Result<std::vector<LocalVolume>> DataOfStack(Invocation& run, const std::string&
   request.set_refresh(!own.services().empty());
   std::vector<LocalVolume> out;
   const auto listed = ListLocalVolumes(run.client, request);
-  if (!listed.ok() && run.flags.Bool("volumes")) return ExplainedVolumeError(listed.status());
+  if (!listed.ok() && run.flags.Bool("volumes")) return listed.status();
   // Without --volumes, the list is only for a note to the user, so ignore the error.
   if (!listed.ok()) return out;
   for (const LocalVolume& copy : listed->volumes()) {
@@ -126,8 +126,7 @@ std::string NodeOfBind(Client& client, const pb::Service& service, const std::st
 }
 
 // Returns the sources of writable bind mounts that are not among `recorded`, the data that the
-// leader knows. Without defaults 3 (`swarmctl cluster update --defaults`), a project's relative
-// sources cannot be distinguished from absolute sources.
+// leader knows.
 std::vector<LocalVolume> UnrecordedBinds(Client& client, const pb::ListServicesResponse& own,
                                          const std::vector<LocalVolume>& recorded) {
   std::set<std::pair<std::string, std::string>> binds;  // the source, and the node's ID
@@ -236,9 +235,8 @@ Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const std::string
       for (const auto& [name, service] : release.services())
         collect(service.spec(), false, &external);
     }
-  } else if (releases.status().code() != Code::kFailedPrecondition) {
-    // FailedPrecondition means that the cluster keeps no history. After any other error, an unread
-    // release might declare a volume as external, so give up.
+  } else if (!IsLacking(releases.status())) {
+    // An unread release might declare a volume as external, so give up.
     return releases.status();
   }
   for (const std::string& name : external) {
@@ -363,10 +361,8 @@ Status RemoveStack(Invocation& run, const std::string& name,
         "--volumes deletes only volumes that the stack's services mount, and it has no services. "
         "Delete the others with `swarmctl volume rm NAME`");
   NameDataLeft(run,
-               unnamed.empty() || LeaderHasDataRules(run.client)
-                   ? "Its anonymous volumes are retained for seven days. `swarmctl volume copy OLD "
-                     "NEW` recovers a volume:"
-                   : "Its anonymous volumes are deleted:",
+               "Its anonymous volumes are retained for seven days. `swarmctl volume copy OLD "
+               "NEW` recovers a volume:",
                unnamed);
   NameDataLeft(run,
                "These paths stay, but the cluster has no record of them. To use their data again, "

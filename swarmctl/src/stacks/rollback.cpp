@@ -3,12 +3,10 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "cli/registration.h"
 #include "image/calls.h"
-#include "jobs/scheduled.h"
 #include "output/words.h"
 #include "registry/logins.h"
 #include "rollout/rollback.h"
@@ -21,7 +19,6 @@
 #include "stacks/release.h"
 #include "stacks/stack_commands.h"
 #include "stacks/validate.h"
-#include "storage/local_volumes.h"
 #include "wait/failure_cause.h"
 #include "wait/wait.h"
 
@@ -66,7 +63,7 @@ class StackRollback {
   Result<bool> Attempt() {
     convert::Stack stack;
     stack.name = target_.stack();
-    SWARM_ASSIGN_OR_RETURN(const ClusterState state, ReadClusterState(run_.client, stack, false));
+    SWARM_ASSIGN_OR_RETURN(const ClusterState state, ReadClusterState(run_.client, stack));
     SWARM_ASSIGN_OR_RETURN(Plan plan, MakeRollbackPlan(state));
     for (const ServiceStep& step : plan.services) {
       if (step.action == Action::kNone) continue;
@@ -96,39 +93,9 @@ class StackRollback {
       facts.names[network.id()] = NameOf(network);
     for (const pb::Node& node : state.facts.nodes)
       facts.names[node.id()] = node.description().hostname();
-    SWARM_ASSIGN_OR_RETURN(facts.spared, ServicesWithUnnamedVolumes(state));
     facts.set_login = [this](pb::ServiceSpec* spec) { return logins_.Apply(spec); };
     SWARM_ASSIGN_OR_RETURN(rollout::ServicePlan services, rollout::PlanRollback(target_, facts));
     return CompleteRollbackPlan(std::move(services), state);
-  }
-
-  // Finds the services that the rollback must not remove, because their anonymous volumes would be
-  // deleted. Returns the explanation for each, by service name.
-  Result<std::map<std::string, std::string>> ServicesWithUnnamedVolumes(const ClusterState& state) {
-    std::map<std::string, std::string> out;
-    std::map<std::string, std::string> later;  // names of the services to be removed, by ID
-    for (const pb::Service& service : state.services.services()) {
-      const auto then = target_.services().find(NameOf(service));
-      const bool may_be_removed =
-          then == target_.services().end() || jobs::RunsOnce(then->second.spec());
-      if (IsServiceOf(target_.stack(), service) && may_be_removed)
-        later[service.id()] = NameOf(service);
-    }
-    // A leader of release 0.4.0 or later retains such volumes, so it may remove every service.
-    if (later.empty() || LeaderHasDataRules(run_.client)) return out;
-    ListLocalVolumesRequest request;
-    request.set_refresh(true);
-    const auto listed = ListLocalVolumes(run_.client, request);
-    if (listed.status().code() == Code::kUnimplemented) return out;
-    SWARM_RETURN_IF_ERROR(listed.status());
-    for (const LocalVolume& copy : listed->volumes()) {
-      const auto owner = later.find(copy.volume().slot().service_id());
-      if (copy.volume().kind() != NodeVolume::SLOT || owner == later.end()) continue;
-      out[owner->second] =
-          absl::StrCat("its anonymous volume would be deleted with it; `swarmctl service remove ",
-                       owner->second, "` removes both");
-    }
-    return out;
   }
 
   Invocation& run_;

@@ -12,7 +12,6 @@
 #include "cli/registration.h"
 #include "compose/project.h"
 #include "convert/stack.h"
-#include "defaults/defaults.h"
 #include "jobs/one_off.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -76,17 +75,8 @@ std::vector<FlagSpec> FileAndDeployFlags() {
 // The readers' errors are single lines, so any line break in them comes from a file. Escape it.
 Status InOneLine(const Status& error) { return error.WithMessage(Escaped(error.message())); }
 
-Result<bool> ClusterFollowsCompose(Client& client) {
-  const auto found =
-      client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
-  if (IsUnanswered(found.status())) return found.status();
-  return found.ok() && !found->clusters().empty() &&
-         defaults::FollowsCompose(defaults::DefaultsOf(&found->clusters(0)));
-}
-
 // `fallback` is the stack's name if neither the files nor the folder provide a name.
-Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, bool for_cluster,
-                                 compose::Project* project) {
+Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, compose::Project* project) {
   compose::Sources sources = SourcesOf(run);
   if (!run.arguments.empty()) sources.name = run.arguments[0];
   auto read = compose::ReadProject(sources);
@@ -96,14 +86,14 @@ Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, bool for
   if (!read.ok()) return InOneLine(read.status());
   *project = std::move(*read);
   if (project->name.empty()) project->name = fallback;
-  return ConvertProject(run, *project, for_cluster);
+  return ConvertProject(run, *project);
 }
 
 Status Config(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("config"));
   compose::Project project;
   // Any name will do for checking that the project can be deployed.
-  SWARM_RETURN_IF_ERROR(ReadStack(run, "stack", false, &project).status());
+  SWARM_RETURN_IF_ERROR(ReadStack(run, "stack", &project).status());
   run.out += compose::ToYaml(project.root);
   return Status::Ok();
 }
@@ -111,7 +101,7 @@ Status Config(Invocation& run) {
 Status Deploy(Invocation& run) {
   if (run.arguments.size() > 1) return run.Misused("deploy takes one stack");
   compose::Project project;
-  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ReadStack(run, "", true, &project));
+  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ReadStack(run, "", &project));
   if (project.name_from_folder) {
     run.err += Escaped("The stack is named " + stack.name + ", after its folder") + "\n";
   }
@@ -205,13 +195,9 @@ constexpr const char* kRemoveAbout =
 
 }  // namespace
 
-Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project,
-                                      bool for_cluster) {
-  const Result<bool> follows =
-      for_cluster ? ClusterFollowsCompose(run.client) : Result<bool>(false);
-  auto stack = convert::ToStack(project, SourcesOf(run), follows.ok() && *follows);
+Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project) {
+  auto stack = convert::ToStack(project, SourcesOf(run));
   if (!stack.ok()) return InOneLine(stack.status());
-  SWARM_RETURN_IF_ERROR(follows.status());
   for (const std::string& warning : stack->warnings) run.Warn(warning);
   return stack;
 }

@@ -15,10 +15,8 @@ std::vector<FlagSpec> ComposeFileFlags();
 // Returns the Compose files, variable files and profiles that the flags select. The result keeps a
 // reference to `run`, and its `name` is empty.
 compose::Sources SourcesOf(Invocation& run);
-// Converts the project, and prints its warnings. With `for_cluster`, asks the cluster whether the
-// keys have Compose's meaning or Docker Swarm's.
-Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project,
-                                      bool for_cluster);
+// Converts the project, and prints its warnings.
+Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project);
 
 // The name under which `stack deploy` would deploy the current folder.
 Result<std::string> StackOfFolder(Invocation& run);

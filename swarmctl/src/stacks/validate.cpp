@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "manager/adapter.h"
 #include "services/admission_warnings.h"
 #include "stacks/data_plan.h"
 #include "stacks/probes.h"
@@ -165,14 +166,9 @@ Result<Refusals> FindRefusals(Invocation& run, const WriteList& writes, std::str
     *unchecked = bad.message() + kPartialCheckSuffix;
   } else {
     auto all = AskForRefusals(run, validation::kValidateDeployment, writes);
-    if (all.status().code() != Code::kUnimplemented) return all;
-    auto rights = AskForRefusals(run, validation::kCheckRights, writes);
-    if (rights.ok()) refusals = *rights;
-    if (!rights.ok() && rights.status().code() != Code::kUnimplemented) return rights;
-    if (writes.has_more_than_services()) {
-      *unchecked =
-          absl::StrCat("the leader is a Docker Engine or an earlier release", kPartialCheckSuffix);
-    }
+    if (!IsLacking(all.status())) return all;
+    SWARM_ASSIGN_OR_RETURN(refusals, AskForRefusals(run, validation::kCheckRights, writes));
+    if (writes.has_more_than_services()) *unchecked = all.status().message() + kPartialCheckSuffix;
   }
   SWARM_RETURN_IF_ERROR(ProbeServices(run.client, writes, &refusals));
   return refusals;

@@ -115,9 +115,7 @@ Result<LocalVolume> ChangeCopy(Client& client, const std::string& method, const 
   swarmd::v1::LocalVolumeRequest request;
   request.set_name(name);
   request.set_node_id(node);
-  auto copy = client.CallService<LocalVolume>(LocalVolumesMethod(method), request);
-  if (!copy.ok()) return ExplainedVolumeError(copy.status());
-  return copy;
+  return client.CallService<LocalVolume>(LocalVolumesMethod(method), request);
 }
 
 Status ForgetVolumes(Invocation& run) {
@@ -305,7 +303,7 @@ Status CreateLocalVolume(Invocation& run, const pb::Annotations& annotations) {
   SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeForNewCopy(run, "node"));
   const auto copy =
       run.client.CallService<LocalVolume>(LocalVolumesMethod("CreateLocalVolume"), request);
-  if (!copy.ok()) return ExplainedVolumeError(copy.status());
+  if (!copy.ok()) return copy.status();
   run.out += annotations.name() + "\n";
   if (request.node_id().empty()) {
     run.err += "Note: the volume is on node " + Escaped(HostOfCopy(*copy)) + "\n";
@@ -341,15 +339,6 @@ Status RemoveLocalVolume(Invocation& run, const std::string& name) {
                             "`swarmctl volume forget ",
                             name, run.flags.Given("node") ? " --node " : "",
                             run.flags.String("node"), "`"));
-  }
-  // Require --node unless the cluster has defaults 3 (`swarmctl cluster update --defaults`). In
-  // scripts for earlier releases, a bare name means a cluster volume, so it must not delete local
-  // data.
-  if (!run.flags.Given("node") && !ClusterKeepsData(run.client)) {
-    SWARM_ASSIGN_OR_RETURN(const auto copies, CopiesNamed(run, name));
-    return Bad(absl::StrCat(
-        "volume ", name, " is a local volume\nhint: delete its data with `swarmctl volume rm ",
-        name, " --node ", copies.size() == 1 ? HostOfCopy(copies.front()) : "NODE", "`"));
   }
   SWARM_ASSIGN_OR_RETURN(const std::string node, NodeOfCopy(run, "node"));
   SWARM_ASSIGN_OR_RETURN(const auto copy, ChangeCopy(run.client, "RemoveLocalVolume", name, node));

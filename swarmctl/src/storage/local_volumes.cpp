@@ -3,17 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "manager/resolve.h"
 #include "output/words.h"
 #include "volumes/ties.h"
 
 namespace swarm::ctl {
-
-Status ExplainedVolumeError(const Status& error) {
-  if (error.cause() != Cause::kUnknownMethod) return error;
-  return {error.code(), std::string("local volumes are not known: ") + kLeaderWithoutVolumes};
-}
 
 Result<ListLocalVolumesResponse> ListLocalVolumes(Client& client,
                                                   const ListLocalVolumesRequest& request) {
@@ -21,18 +15,11 @@ Result<ListLocalVolumesResponse> ListLocalVolumes(Client& client,
                                                     Payload::Of(ListLocalVolumesRequest(request))));
   for (ListLocalVolumesResponse all;;) {
     const Answers::Message message = parts.Next();
-    if (!message.ok()) return ExplainedVolumeError(message.status());
+    if (!message.ok()) return message.status();
     if (!*message) return all;
     SWARM_ASSIGN_OR_RETURN(const auto part, (*message)->As<ListLocalVolumesResponse>());
     all.MergeFrom(*part);
   }
-}
-
-bool ClusterKeepsData(Client& client) {
-  const auto found =
-      client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
-  return found.ok() && !found->clusters().empty() &&
-         defaults::KeepsData(defaults::DefaultsOf(&found->clusters(0)));
 }
 
 Result<std::string> NodeOfCopy(Invocation& run, const std::string& flag) {

@@ -5,6 +5,7 @@
 #include "cli/command.h"
 #include "cli/filters.h"
 #include "cli/registration.h"
+#include "manager/adapter.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -243,7 +244,7 @@ Status WithVolume(Invocation& run, const std::string& text,
   }
   if (volume.status().code() != Code::kNotFound) return volume.status();
   const Status status = local(run, text);
-  const bool unknown = status.code() == Code::kNotFound || status.code() == Code::kUnimplemented;
+  const bool unknown = status.code() == Code::kNotFound || IsLacking(status);
   return unknown ? volume.status() : status;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "manager/adapter.h"
 #include "output/words.h"
 #include "service_data/labels.h"
 #include "storage/local_volumes.h"
@@ -71,9 +72,9 @@ void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& service
   }
   if (names.empty()) return;
   const std::string subject = (names.size() == 1 ? "service " : "services ") + Join(names, ", ");
-  if (found.status().code() == Code::kUnimplemented) {
-    run.Warn(absl::StrCat(subject, ": tasks are not kept with their local volumes, because ",
-                          kLeaderWithoutVolumes,
+  if (IsLacking(found.status())) {
+    run.Warn(absl::StrCat(subject, ": tasks are not kept with their local volumes: ",
+                          ExplainLack(run.client, peers::kLocalVolumes, found.status()).message(),
                           "; a task can start with an empty volume unless a constraint such as "
                           "node.hostname==NAME ties it to one node"));
   } else if (found.status().code() == Code::kUnavailable) {

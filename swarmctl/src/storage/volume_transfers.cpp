@@ -56,7 +56,7 @@ class TransferCall {
     }
     if (ended_ || !answers_.Wait(timeout)) return Status::Ok();
     const Answers::Message message = answers_.Next();
-    if (!message.ok()) return ExplainedVolumeError(message.status());
+    if (!message.ok()) return message.status();
     ended_ = !*message;
     if (ended_) return Status::Ok();
     SWARM_ASSIGN_OR_RETURN(const auto response, (*message)->As<VolumeTransfer>());

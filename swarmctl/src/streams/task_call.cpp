@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "manager/adapter.h"
 #include "manager/resolve.h"
 #include "stacks/short_names.h"
 #include "wait/observer.h"
@@ -49,19 +50,12 @@ Result<pb::Task> ChooseTask(Client& client, const pb::Service& service) {
 
 // Rewords transport errors, which say neither what has ended nor what to do.
 Status ExplainTaskStreamError(const Status& error) {
-  if (error.cause() == Cause::kUnknownMethod) {
-    return {Code::kFailedPrecondition,
-            "this manager cannot connect to tasks: it is a Docker Engine or an older swarmd, or it "
-            "lacks the plugin task-streams\n"
-            "hint: use another manager, or add {use: task-streams} to plugins.components in this "
-            "manager's configuration"};
-  }
   if (error.code() == Code::kUnavailable && error.cause() == Cause::kConnectionLost) {
     return {Code::kUnavailable,
             "lost the connection to the manager, which has stopped or cannot be reached\n"
             "hint: run the command again when the manager is back, or use another manager"};
   }
-  return error;
+  return ExplainLack(peers::kTaskStreams, error);
 }
 
 }  // namespace

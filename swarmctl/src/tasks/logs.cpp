@@ -5,6 +5,7 @@
 
 #include "base/foreign_texts.h"
 #include "cli/errors.h"
+#include "manager/adapter.h"
 #include "output/words.h"
 #include "tasks/log_order.h"
 #include "tasks/task_names.h"
@@ -218,7 +219,7 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
     if (!next.ok() || !*next) printer.Print(order.Take());
     if (!next.ok()) {
       if (by_name && next.status().code() == Code::kInvalidArgument)
-        return next.status().WithContext("--removed needs managers of release 0.4.0 or later");
+        SWARM_RETURN_IF_ERROR(CheckLeaderHas(run.client, peers::kLogsOfRemovedServices));
       const std::string_view warning = foreign::WarningAtEndOfLogs(next.status().message());
       if (!warning.empty()) return {next.status().code(), std::string(warning)};
       return next.status().WithContext(first ? "failed to subscribe to logs"

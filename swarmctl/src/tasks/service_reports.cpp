@@ -1,10 +1,10 @@
 #include "tasks/service_reports.h"
 
-#include <algorithm>
 #include <memory>
 #include <string_view>
 #include <utility>
 
+#include "manager/adapter.h"
 #include "output/words.h"
 #include "stacks/cluster_state.h"
 #include "storage/volume_notices.h"
@@ -36,48 +36,20 @@ ServiceReport ReportOfRow(const ServiceTaskCounts& row) {
   return out;
 }
 
-// Corrects a report that was made from a sample of the service's tasks. The sample shows a slot
-// that is in trouble, but only the leader's counts show the service's progress.
-void CorrectSampled(const pb::ServiceSpec& spec, const ServiceTaskCounts& row, ServiceReport* out) {
-  task_counts::Counts& counts = out->counts;
-  counts.running = row.running();
-  counts.completed = row.completed();
-  if (spec.has_global() || spec.has_global_job()) counts.wanted = row.completed() + row.wanted();
-  if (out->state < State::kStarting) return;
-  const bool job = task_counts::IsJob(spec);
-  if (counts.running > 0 && (job || counts.running >= counts.wanted)) {
-    out->state = State::kRunning;
-  } else {
-    out->state = job && counts.completed >= counts.wanted ? State::kComplete : State::kStarting;
-  }
-}
-
-// Judges the services on the client, for a leader without verdicts. `request` is null if the leader
-// also lacks GetTaskSummary.
-Result<ServiceReports> JudgeHere(Invocation& run, const std::vector<const pb::Service*>& services,
-                                 GetTaskSummaryRequest* request) {
-  constexpr std::uint32_t kTasksInSample = 5000;
+// Judges the services on the client, because a Docker Engine has no verdicts.
+Result<ServiceReports> JudgeHere(Invocation& run, const std::vector<const pb::Service*>& services) {
   // Limit the filter, because a manager compares each task with each ID in it.
   constexpr std::size_t kMostFiltered = 100;
-  GetTaskSummaryResponse summary;
-  std::vector<pb::Task> tasks;
-  if (request != nullptr) {
-    request->set_sample_size(kTasksInSample);
-    SWARM_ASSIGN_OR_RETURN(
-        summary, run.client.CallService<GetTaskSummaryResponse>(kGetTaskSummary, *request));
-  } else {
-    pb::ListTasksRequest::Filters filters;
-    if (services.size() <= kMostFiltered) {
-      for (const pb::Service* service : services) filters.add_service_ids(service->id());
-    }
-    SWARM_ASSIGN_OR_RETURN(tasks, ListTasks(run.client, filters));
+  pb::ListTasksRequest::Filters filters;
+  if (services.size() <= kMostFiltered) {
+    for (const pb::Service* service : services) filters.add_service_ids(service->id());
   }
-  KnownObjects known{
-      services, request != nullptr ? PointersTo(summary.sample()) : PointersTo(tasks), {}};
+  SWARM_ASSIGN_OR_RETURN(const auto tasks, ListTasks(run.client, filters));
+  KnownObjects known{services, PointersTo(tasks), {}};
   const auto nodes = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
   if (IsUnanswered(nodes.status())) return nodes.status();
   if (nodes.ok()) known.nodes = PointersTo(nodes->nodes());
-  return JudgeServices(known, summary, run.environment.now());
+  return JudgeServices(known, {}, run.environment.now());
 }
 
 }  // namespace
@@ -109,8 +81,6 @@ ServiceReports JudgeServices(const KnownObjects& known, const GetTaskSummaryResp
     report.reason = verdict.reason;
     report.counts = verdict.counts;
     if (verdict.task) report.task_id = verdict.task->id;
-    if (row != rows.end() && row->second->tasks() != tally.OfService(service->id()).all)
-      CorrectSampled(service->spec(), *row->second, &report);
   }
   return out;
 }
@@ -122,10 +92,8 @@ Result<ServiceReports> AskForReports(Invocation& run,
   request.set_verdicts(true);
   for (const pb::Service* service : services) request.add_service_ids(service->id());
   const auto summary = run.client.CallService<GetTaskSummaryResponse>(kGetTaskSummary, request);
-  if (summary.status().code() == Code::kUnimplemented) return JudgeHere(run, services, nullptr);
+  if (IsLacking(summary.status())) return JudgeHere(run, services);
   if (!summary.ok()) return summary.status();
-  if (std::ranges::none_of(summary->services(), &ServiceTaskCounts::has_verdict))
-    return JudgeHere(run, services, &request);
   ServiceReports out = JudgeServices({services, {}, {}}, *summary, run.environment.now());
   for (const auto& notice : AskForVolumeNotices(run.client, services)) {
     const auto report = out.find(notice.service_id());

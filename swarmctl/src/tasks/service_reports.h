@@ -1,6 +1,5 @@
 // The verdicts on the health of services: each service's state, and the reason for it. Normally the
-// leader computes them. If the leader is a Docker Engine or an earlier release, the same code runs
-// in swarmctl.
+// leader computes them. If the leader is a Docker Engine, the same code runs in swarmctl.
 #pragma once
 
 #include <map>

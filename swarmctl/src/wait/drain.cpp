@@ -11,13 +11,13 @@
 #include <utility>
 #include <vector>
 
+#include "manager/adapter.h"
 #include "manager/resolve.h"
 #include "output/words.h"
 #include "project/labels.h"
 #include "rollout/plan_text.h"
 #include "slots/handover.h"
 #include "slots/overlap.h"
-#include "storage/local_volumes.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -124,7 +124,8 @@ void WarnOfDowntime(Invocation& run, const pb::Node& node) {
     pb::ServiceSpec spec = service->spec();
     if (!spec.has_replicated() || count < spec.replicated().replicas() ||
         slots::MovesWithoutGap(spec) ||
-        (slots::KeepsLastReplica(spec, spec.task()) && ClusterKeepsData(run.client)))
+        (slots::KeepsLastReplica(spec, spec.task()) &&
+         CheckLeaderHas(run.client, peers::kHandovers).ok()))
       continue;
     // A drain replaces all tasks of the node at once, so judge it as an update with unlimited
     // parallelism (0).

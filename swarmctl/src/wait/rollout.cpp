@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/foreign_texts.h"
+#include "manager/adapter.h"
 #include "manager/releases.h"
 #include "output/display.h"
 #include "rollout/rollout.h"
@@ -120,10 +120,6 @@ class RolloutDisplay {
   }
 
   void Show(const RolloutEvent& event) {
-    // The command prints the addresses itself, after the release.
-    if (event.kind() == RolloutEvent::CHANGE &&
-        foreign::Says(event.text(), foreign::Phrase::kAddressEvent))
-      return;
     EraseBlock();
     if (event.kind() == RolloutEvent::FAILURE) {
       AddFailure(event);
@@ -200,7 +196,11 @@ Result<RolloutProgress> NextProgress(Invocation& run, Pacer& pacer,
   const Result<Payload> reply = answer->Take();
   if (rollout::IsUnanswered(reply.status()))
     return Status(Code::kUnavailable, reply.status().message(), reply.status().cause());
-  SWARM_RETURN_IF_ERROR(reply.status());
+  const Status status = ExplainLack(run.client, ReleasesMethod("WatchRelease"), reply.status());
+  // A Docker Engine has won an election. The next swarmd leader resumes the release.
+  if (IsLacking(status) && !request.id().empty())
+    return Status(Code::kUnavailable, "the release is paused, because the leader cannot run it");
+  SWARM_RETURN_IF_ERROR(status);
   SWARM_ASSIGN_OR_RETURN(const auto progress, reply->As<RolloutProgress>());
   return *progress;
 }

@@ -8,6 +8,7 @@
 #include "base/host_port.h"
 #include "base/strings.h"
 #include "cli/registration.h"
+#include "manager/adapter.h"
 #include "swarmd/v1/webview.pb.h"
 #include "web/page_tunnel.h"
 
@@ -40,7 +41,7 @@ Result<GetLinkResponse> AskForLink(Invocation& run, std::string* manager) {
                 {.timeout = run.client.TimeLeft(), .clock = run.environment.steady});
   auto link = client.CallService<GetLinkResponse>("/swarmd.v1.WebView/GetLink",
                                                   swarmd::v1::GetLinkRequest());
-  if (link.status().code() == Code::kUnimplemented) {
+  if (IsLacking(link.status())) {
     return Status(Code::kFailedPrecondition,
                   "this manager has no web view\nhint: add `{use: webview, listen: "
                   "\"127.0.0.1:4246\"}` to plugins.control in its YAML file, and restart swarmd");

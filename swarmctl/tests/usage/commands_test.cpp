@@ -49,7 +49,7 @@ TEST_F(UsageCommandsTest, AManagerWithoutThePluginsIsExplained) {
   Refuse("GetUsage", {Code::kUnimplemented, "unknown service"});
   Refuse("ListRecords", {Code::kUnimplemented, "unknown service"});
   EXPECT_THAT(Run({"stats"}).err, HasSubstr("no usage data is collected"));
-  EXPECT_THAT(Run({"audit"}).err, HasSubstr("keeps no audit log: it is a Docker Engine"));
+  EXPECT_THAT(Run({"audit"}).err, HasSubstr("keeps no audit log, because it is a Docker Engine"));
   EXPECT_THAT(Run({"stats", "--nodes", "web"}).err, HasSubstr("--nodes shows whole nodes"));
   EXPECT_THAT(Run({"audit", "--limit", "0"}).err, HasSubstr("--limit must be from 1 to 10000"));
 }

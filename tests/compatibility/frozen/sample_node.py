@@ -57,6 +57,11 @@ def attempts(seconds):
         yield
 
 
+def field(number: int, value: bytes) -> bytes:
+    """Encodes a protobuf field that is a string or a message of less than 128 bytes."""
+    return bytes([number << 3 | 2, len(value)]) + value
+
+
 class Webhook(http.server.BaseHTTPRequestHandler):
     """Keeps the last body for each path, and admits everything."""
 
@@ -118,6 +123,14 @@ class SampleNode(contextlib.ExitStack):
             answer = connection.getresponse()
             return answer.status, answer.read().decode(errors="replace")
 
+    def control(self, method: str, message: bytes) -> None:
+        """Calls a method of the control API for which swarmctl has no command."""
+        subprocess.run(["curl", "--silent", "--http2-prior-knowledge", "--noproxy", "*",
+                        "--unix-socket", self.environment["SWARM_SOCKET"], "--data-binary", "@-",
+                        "-H", "content-type: application/grpc", "-H", "te: trailers",
+                        "http://localhost/docker.swarmkit.v1.Control/" + method],
+                       input=b"\0" + len(message).to_bytes(4) + message, stdout=subprocess.DEVNULL, check=True)
+
     def start_webhook(self):
         server = self.enter_context(http.server.HTTPServer(("127.0.0.1", 0), Webhook))
         server.bodies = self.webhook_bodies = {}
@@ -142,6 +155,8 @@ class SampleNode(contextlib.ExitStack):
                      f"backup enable {self.home}/repository",
                      "context create shop tcp://127.0.0.1:1 --credentials ci"):
             self.ctl(line)
+        self.control("CreateExtension", field(1, field(1, b"sample")))
+        self.control("CreateResource", field(1, field(1, b"record")) + field(2, b"sample"))
         self.request("docker", "POST", "/images/create?fromImage=app&tag=1")
         task, process = (self.ctl(f"service ps -q -f desired-state=running {name}").strip()
                          for name in ("shop_web", "plain"))

@@ -18,7 +18,6 @@ from machines import check, eventually, output, run
 
 STORED = Path(__file__).resolve().parent / Path(sys.argv[-1]).name
 VERSION = tuple(int(number) for number in re.findall(r"\d+", STORED.name))
-DEFAULTS = "3" if VERSION >= (0, 3) else "2"
 # The stored state names these addresses. They exist only in the network namespace of this test.
 NODE, ETCD = "10.77.0.1", "10.77.0.254"
 
@@ -64,10 +63,6 @@ def swarmd(*flags):
 
 @contextlib.contextmanager
 def node(*flags):
-    # The files of the restored nodes have no version, so they would not load the gateway.
-    settings = Path("n1.yaml").read_text(encoding="utf-8")
-    if DEFAULTS == "3" and "version" not in settings:
-        Path("n1.yaml").write_text("version: 3\n" + settings, encoding="utf-8")
     with swarmd(*flags) as server:
         eventually("the node is ready",
                    lambda: server.poll() is not None or "READY" in output("swarmctl", "node", "ls"))
@@ -75,19 +70,25 @@ def node(*flags):
         yield
 
 
-def expect_objects(restored):
+def expect_migrated():
+    expect("the cluster", shown("cluster", "ls"),
+           [{"spec": {"annotations": {"labels": {"swarm.version": "2", "swarm.defaults": "3"}}}}])
+    check("swarm.executor" not in json.dumps(shown("service", "ls")), "a container has become a process")
+
+
+def expect_objects(new_node):
     for kind in ("service", "network", "secret", "config"):
         found, expected = (sorted(objects, key=lambda one: one["id"])
                            for objects in (shown(kind, "ls"), stored(kind)))
         expect(kind, found, expected)
     nodes = sorted(shown("node", "ls"), key=lambda one: "manager_status" in one)
-    if restored and DEFAULTS == "3":
+    if new_node:
         # The restored manager is a new node, and the former one stays listed.
         expect("node", nodes, only(stored("node"), "id") + [{"role": "MANAGER"}])
     else:
         # The other fields describe the machine on which the node runs now.
         expect("node", nodes, only(stored("node"), "id", "spec", "role"))
-    expect("the defaults", shown("info"), {"Defaults": DEFAULTS})
+    expect_migrated()
     if VERSION >= (0, 3):
         expect_records()
 
@@ -164,9 +165,8 @@ def expect_application():
 
 
 def expect_writes():
-    if DEFAULTS == "3":
-        # After a restore, shop_db waits for the node that has its volume.
-        run("swarmctl", "service", "update", "shop_db", "--label-add", "swarm.volumes=disposable")
+    # After a restore, shop_db waits for the node that has its volume.
+    run("swarmctl", "service", "update", "shop_db", "--label-add", "swarm.volumes=disposable")
     run("swarmctl", "service", "update", "shop_db", "--replicas", "2", "--wait")
 
 
@@ -177,7 +177,7 @@ def backup():
     held = run("swarmctl", "cluster", "backup", "--verify", "cluster.backup")
     check(all(one["spec"]["annotations"]["name"] in held for one in stored("service")), "it holds " + held)
     with node("--restore", "cluster.backup", "--restore-key-file", "cluster.backup.key"):
-        expect_objects(restored=True)
+        expect_objects(new_node=True)
         expect_grant()
         expect_writes()
 
@@ -189,7 +189,8 @@ def cluster_in_etcd():
                           "--advertise-client-urls", address):
         eventually("etcd is healthy", lambda: "true" in machines.page(address + "/health"))
         with node():
-            expect_objects(restored=True)
+            # Release 0.2.0 has restored the manager under its former ID.
+            expect_objects(new_node=VERSION >= (0, 3))
             # This change is in etcd's log, after the snapshot that the restore wrote.
             expect("node", [one for one in shown("node", "ls") if "manager_status" in one],
                    [{"spec": {"annotations": {"labels": {"after": "restore"}}}}])
@@ -203,8 +204,9 @@ def restic_repository():
     unpack("repository.tar.xz")
     Path("n1.yaml").write_text("version: 3\nnode: {on_stop: leave}\n", encoding="utf-8")
     run("install", "--mode", "600", STORED / "repository.key", ".")
-    by_hand = ("restic --no-cache -r repository -p repository.key dump --path /shop_data.tar latest "
-               "/shop_data.tar | tar -xO ./row")
+    by_hand = "restic --no-cache -r repository -p repository.key " + (
+        "dump --tag 'name: \"shop_data\"' latest /data/row" if VERSION >= (0, 5) else
+        "dump --path /shop_data.tar latest /shop_data.tar | tar -xO ./row")
     expect("the volume with restic alone", run("sh", "-c", by_hand), "kept\n")
     with swarmd():
         eventually("the node waits for a cluster",
@@ -214,6 +216,7 @@ def restic_repository():
         expect("service", sorted(one["id"] for one in shown("service", "ls")),
                sorted(one["id"] for one in stored("service")))
         expect("releases", shown("stack", "history", "shop"), stored("history"))
+        expect_migrated()
         expect_application()
 
 
@@ -224,7 +227,7 @@ def state_folder():
         with open("n1.yaml", "a", encoding="utf-8") as settings:
             settings.write("plugins: {agent: {use: agent, output_max_age: 100000h}}\n")
     with node():
-        expect_objects(restored=False)
+        expect_objects(new_node=False)
         records = stored("audit")
         expect("audit", shown("audit")[:len(records)], records)
         expect_grant()
@@ -240,8 +243,9 @@ def state_folder():
             expect_domain_and_rollback()
         if VERSION >= (0, 4):
             expect_redirect_and_kept_logs()
-            # That release has left out the mounts of which no node had a copy.
-            copies = [one for one in shown("backup", "ls") if one["node_id"] or not one["not_covered"]]
+            # Release 0.4.0 has left out the mounts of which no node had a copy.
+            copies = [one for one in shown("backup", "ls")
+                      if VERSION >= (0, 5) or one["node_id"] or not one["not_covered"]]
             expect("backups", copies, only(stored("backup"), "name", "stack", "node_id"))
         expect_writes()
 

@@ -8,9 +8,12 @@
 #include <algorithm>
 #include <filesystem>
 #include <future>
+#include <map>
 
 #include "log_keys.h"
 #include "mesh/ports.h"
+#include "migration.h"
+#include "peers/previous_release.h"
 #include "pki/text_keys.h"
 #include "raft_consensus.h"
 #include "runtime/production.h"
@@ -89,6 +92,8 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
   }
   // From 0.2.0 on, all state folders of a release share one set of lists, without a list of tasks.
   static bool HasOwnLists() { return version().starts_with("0.1.0"); }
+  // Whether a task has written data before the rule against writers from other stacks.
+  static bool HasLenientWriter() { return version() >= "0.2.0" && version() < "0.5.0"; }
   std::string List(const std::string& kind) const {
     if (HasOwnLists()) return Stored("." + kind + ".json");
     return SourceDirectory() + "/tests/compatibility/stored/" + version() + "/" + kind + ".json";
@@ -107,7 +112,7 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
     return ca::ReadLogKeys(file, kek);
   }
 
-  // Starts consensus and the store on the folder, and returns all objects once the member leads.
+  // Starts consensus and the store on the folder, and returns all objects after the migration.
   Result<pb::StoreSnapshot> Read() {
     SWARM_ASSIGN_OR_RETURN(const LogKeys keys, ReadKeys());
     raft::MemberOptions options;
@@ -125,6 +130,10 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
     if (!Eventually([&] { return store.CurrentWriter().ok(); })) {
       return Status(Code::kDeadlineExceeded, "it does not lead");
     }
+    std::promise<Status> migrated;
+    ca::Migrate(store.Read(), **store.CurrentWriter(), Logger(),
+                [&](Status status) { migrated.set_value(std::move(status)); });
+    SWARM_RETURN_IF_ERROR(migrated.get_future().get());
     std::promise<Result<StoreImage>> captured;
     store.Capture([&](Result<StoreImage> image) { captured.set_value(std::move(image)); });
     SWARM_ASSIGN_OR_RETURN(const StoreImage image, captured.get_future().get());
@@ -143,7 +152,13 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
 TEST_P(StoredStateTest, HoldsTheSameObjects) {
   Result<pb::StoreSnapshot> objects = Read();
   ASSERT_TRUE(objects.ok()) << objects.status();
-  EXPECT_EQ(objects->clusters_size(), 1);
+  ASSERT_EQ(objects->clusters_size(), 1);
+  // None of these clusters ran processes, so the migration changes no service and no task.
+  EXPECT_TRUE(peers::IsMarked(objects->clusters(0)));
+  const auto lenient = [](const pb::Resource& one) {
+    return one.kind() == "swarmd.lenient-writer";
+  };
+  EXPECT_EQ(Remove(*objects->mutable_resources(), lenient) > 0, HasLenientWriter());
   if (version() == "0.1.0-2") {
     const auto replaced = [](const pb::Task& task) { return task.desired_state() == pb::SHUTDOWN; };
     const auto schedule = [](const pb::Resource& one) { return one.kind() == "swarm.schedule"; };
@@ -154,12 +169,13 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
   }
   if (!HasOwnLists() && version() != "0.2.0") {
     // Clients see neither the secrets of plugins nor the port to which a domain leads.
+    const std::map<std::string, int> ports = {{"0.3.0", 30093}, {"0.4.0", 30580}, {"0.5.0", 31151}};
     const auto internal = [](const pb::Secret& secret) { return secret.internal(); };
     EXPECT_EQ(Remove(*objects->mutable_secrets(), internal), version() == "0.3.0" ? 2 : 5);
     for (pb::Service& service : *objects->mutable_services()) {
       if (service.spec().annotations().name() != "shop_web") continue;
-      EXPECT_EQ(mesh::MeshPortOf(service, 80), version() == "0.3.0" ? 30093 : 30580);
-      mesh::SetMeshPorts({}, service.mutable_endpoint());
+      EXPECT_EQ(mesh::MeshPortOf(service, 80), ports.at(version()));
+      pb::Endpoint::GetReflection()->MutableUnknownFields(service.mutable_endpoint())->Clear();
     }
   }
   ExpectObjects(List("service"), objects->services());
@@ -186,6 +202,7 @@ INSTANTIATE_TEST_SUITE_P(SecondRelease, StoredStateTest,
 INSTANTIATE_TEST_SUITE_P(ThirdRelease, StoredStateTest, testing::Values("0.2.0/raft"), CaseName);
 INSTANTIATE_TEST_SUITE_P(FourthRelease, StoredStateTest, testing::Values("0.3.0/raft"), CaseName);
 INSTANTIATE_TEST_SUITE_P(FifthRelease, StoredStateTest, testing::Values("0.4.0/raft"), CaseName);
+INSTANTIATE_TEST_SUITE_P(SixthRelease, StoredStateTest, testing::Values("0.5.0/raft"), CaseName);
 
 }  // namespace
 }  // namespace swarm::test

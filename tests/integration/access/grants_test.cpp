@@ -1,5 +1,5 @@
 // Tests grants, which are client certificates with a role, with real programs: from another network
-// namespace, through a follower, and while a Docker Engine leads.
+// namespace, through a follower, and beside a Docker Engine.
 #include <gmock/gmock.h>
 
 #include <filesystem>
@@ -100,7 +100,6 @@ class FollowerTest : public GrantsTest {
   void SetUp() override {
     if (const auto reason = TestCluster::NoHosts()) GTEST_SKIP() << *reason;
     cluster_.defaults().host = Host::kOwn;
-    cluster_.defaults().version2 = true;
     cluster_.defaults().plugins = {
         "network: {use: none}",
         "components: [{use: defaults}, {use: admission-policy, rules: ['allow=all', "
@@ -324,20 +323,20 @@ TEST_F(GrantsTest, GrantsAreUsedCreatedAndRevokedInSafeMode) {
 TEST_F(GrantsTest, NoGrantIsIssuedWithoutTheRootCaKey) {
   MintedManager minted("127.0.0.1:" + std::to_string(FreePort()),
                        MintedManager::RootKey::kElsewhere);
-  ASSERT_TRUE(minted.manager().Start({"--executor", "process"})) << minted.manager().log();
+  ASSERT_TRUE(minted.manager().Start()) << minted.manager().log();
   EXPECT_THAT(Refused(minted.manager().Ctl(
                   {"access", "grant", "a", "--role", "viewer", "--out", files_ / "a"})),
               HasSubstr("only an external CA has it"));
 }
 
-TEST_F(GrantsTest, RightsHoldWhileADockerEngineLeads) {
+TEST_F(GrantsTest, RightsHoldInASwarmThatDockerCreated) {
   if (const auto reason = TestCluster::NoEngines()) GTEST_SKIP() << *reason;
   TestEngine& engine = cluster_.AddEngine();
   manager_ = &cluster_.AddNodeWith({.host = Host::kBesideEngines, .executor = "{use: sim}"});
   ASSERT_TRUE(cluster_.Enter(engine));
   ASSERT_TRUE(cluster_.Enter(*manager_));
   ASSERT_TRUE(cluster_.AwaitManagers(2));
-  ASSERT_EQ(cluster_.Leader(), &engine);
+  ASSERT_TRUE(ManagerIs(*manager_, manager_->name(), "REACHABLE *"));
   Grant("ci", {"--role", "deployer", "--stack", "shop"});
 
   const std::string head =

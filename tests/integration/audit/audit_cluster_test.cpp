@@ -135,8 +135,8 @@ TEST(AuditClusterTest, ARollbackByTheOrchestratorIsInTheHistory) {
   TestCluster cluster;
   ASSERT_TRUE(cluster.StartNode("n1"));
   TestNode& manager = cluster["n1"];
-  manager.GoodCtl({"service", "create", "--name", "web", "--image", "any", "--args", "sleep,3600",
-                   "--update-on-failure", "rollback", "--wait"});
+  manager.GoodCtl({"service", "create", kAsProcess, "--name", "web", "--image", "any", "--args",
+                   "sleep,3600", "--update-on-failure", "rollback", "--wait"});
   manager.GoodCtl({"service", "update", "web", "--args", "false"});
   std::string history;
   EXPECT_TRUE(Eventually(

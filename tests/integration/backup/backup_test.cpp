@@ -23,8 +23,8 @@ class BackupTest : public testing::Test {
   void Deploy(TestNode& manager) {
     WriteText(cluster_.folder() / "password", "open sesame");
     manager.GoodCtl({"secret", "create", "password", "--file", cluster_.folder() / "password"});
-    manager.GoodCtl({"service", "create", "--name", "web", "--image", "none", "--args", "sleep,600",
-                     "--mode", "global", "--wait"});
+    manager.GoodCtl({"service", "create", kAsProcess, "--name", "web", "--image", "none", "--args",
+                     "sleep,600", "--mode", "global", "--wait"});
   }
 
   static json Objects(TestNode& manager) {
@@ -77,7 +77,8 @@ TEST_F(BackupTest, ANewMachineContinuesTheClusterAndWorkersKeepTheirTasks) {
   TestNode& manager = cluster_["m1"];
   manager.GoodCtl({"node", "drain", "m1"});
   Deploy(manager);
-  const json before = Objects(manager);
+  json before = Objects(manager);
+
   EXPECT_THAT(manager.GoodCtl({"cluster", "backup", file_}), HasSubstr(file_ + ".key"));
   EXPECT_THAT(ReadText(file_), Not(HasSubstr("open sesame")));
   EXPECT_EQ(Shell({}, "stat -c %a " + file_ + " " + file_ + ".key"), "600\n600\n");
@@ -87,14 +88,18 @@ TEST_F(BackupTest, ANewMachineContinuesTheClusterAndWorkersKeepTheirTasks) {
   std::filesystem::remove_all(manager.state());
   ASSERT_TRUE(manager.Start({"--restore", file_}));
   ASSERT_TRUE(AllReady(manager, 2));
-  EXPECT_EQ(Objects(manager), before);
+  // The new machine is a new node, and the lost one stays in the list.
+  json after = Objects(manager);
+  EXPECT_EQ(after["node"].size(), 3U);
+  for (json* objects : {&before, &after}) objects->erase("node");
+  EXPECT_EQ(json::diff(before, after), json::array());
   EXPECT_THAT(manager.GoodCtl({"audit"}), HasSubstr("RestoreBackup"));
 
   // --restore may stay in a systemd unit file. It must not discard later changes, even if the
   // backup file is newer.
   manager.GoodCtl({"cluster", "backup", file_});
-  manager.GoodCtl(
-      {"service", "create", "--name", "after", "--image", "none", "--args", "sleep,600", "--wait"});
+  manager.GoodCtl({"service", "create", kAsProcess, "--name", "after", "--image", "none", "--args",
+                   "sleep,600", "--wait"});
   ASSERT_TRUE(manager.Stop());
   ASSERT_TRUE(manager.Start({"--restore", file_}));
   EXPECT_THAT(manager.log(), HasSubstr("restored by an earlier start"));
@@ -141,8 +146,7 @@ TEST_F(BackupTest, AMachineOfAnotherNameIsANewNodeAndWorkersFollowItsAddress) {
   EXPECT_TRUE(Eventually([&] { return manager.GoodCtl({"node", "ls", "-q"}) == nodes; }));
 }
 
-TEST_F(BackupTest, WithDefaults3ANodeKeepsIdAndLabelsOnlyWithItsStateFolder) {
-  cluster_.defaults().version3 = true;
+TEST_F(BackupTest, ANodeKeepsIdAndLabelsOnlyWithItsStateFolder) {
   ASSERT_TRUE(cluster_.StartNode("m1"));
   TestNode& manager = cluster_["m1"];
   manager.GoodCtl({"node", "update", "m1", "--label-add", "disk=db"});
@@ -200,7 +204,9 @@ TEST_F(BackupTest, ANodeThatHasLeftDoesNotBringTheClusterBack) {
 
   const std::string marker = manager.state() + "/restored-backup";
   EXPECT_THAT(Refusal(manager, {"--restore", file_}), HasSubstr("once more, remove " + marker));
-  EXPECT_TRUE(std::filesystem::exists(manager.state() + "/left"));
+  ASSERT_TRUE(manager.Launch());
+  EXPECT_THAT(manager.Ctl({"node", "ls"}).err, HasSubstr("swarmctl init"));
+  ASSERT_TRUE(manager.Stop());
   std::filesystem::remove(marker);
   ASSERT_TRUE(manager.Start({"--restore", file_}));
   ASSERT_TRUE(manager.Stop());
@@ -344,7 +350,7 @@ TEST_F(BackupTest, AnotherConsensusNeedsARestore) {
   EXPECT_THAT(
       Refusal(cluster_.AddNode("m2"), {"--join-addr", manager.address(), "--join-token", token}),
       HasSubstr("keep their log in etcd"));
-  TestNode& asked = cluster_.AddNodeWith({.name = "m3", .version2 = true});
+  TestNode& asked = cluster_.AddNode("m3");
   ASSERT_TRUE(asked.Launch());
   EXPECT_THAT(asked.Ctl({"join", manager.address(), token}).err,
               HasSubstr("keep their log in etcd"));

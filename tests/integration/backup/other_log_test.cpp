@@ -14,12 +14,17 @@ namespace {
 class FormerManagerTest : public testing::Test {
  protected:
   // Backs up and stops m1, and restores the backup on the node m2 with the hostname `name`.
+  // Only a machine with the certificates of m1 takes its ID, so its namesake gets a copy of them.
   void RestoreAs(const std::string& name, const std::string& consensus) {
     ASSERT_TRUE(cluster_.StartNode("m1"));
     const std::string file = cluster_.folder() / "cluster.backup";
     former().GoodCtl({"cluster", "backup", file});
     ASSERT_TRUE(former().Stop());
     TestNode& restored = cluster_.AddNode("m2");
+    if (name == "m1") {
+      Shell({}, "mkdir " + restored.state() + " && cp -a " + former().state() + "/certificates " +
+                    restored.state());
+    }
     for (TestNode* node : {&former(), &restored})
       node->Configure("plugins:\n  " + consensus + "\n");
     ASSERT_TRUE(restored.Start({"--restore", file, "--hostname", name}));
@@ -63,9 +68,10 @@ TEST_F(FormerManagerTest, ACopyOfItsDiskDoesNotTakeThePlaceOfARunningManager) {
   Good(Execute({"cp", "-aT", original.state(), copy.state()}));
   ASSERT_TRUE(original.StartAsEntered());
   // The copy never becomes ready, so start it without TestNode, which would wait for that.
-  const Process copied({BuildDirectory() + "/bin/swarmd", "-d", copy.state(), "--listen-remote-api",
-                        copy.address(), "--listen-control-api", copy.socket()},
-                       copy.log_path());
+  const Process copied(
+      {BuildDirectory() + "/bin/swarmd", "--config", original.folder() / "swarmd.yaml", "-d",
+       copy.state(), "--listen-remote-api", copy.address(), "--listen-control-api", copy.socket()},
+      copy.log_path());
   const std::string both = "original=" + original.address() + " copy=" + copy.address();
   EXPECT_TRUE(Eventually([&] { return copy.log().contains(both); }, 60s));
   EXPECT_THAT(former().GoodCtl({"node", "inspect", "m2"}), testing::HasSubstr(original.address()));

@@ -23,7 +23,7 @@ class ClientsTest : public testing::Test {
     const char* oci =
         R"({use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: "$FOLDER/run"})";
     node_ = &cluster_.AddNodeWith(
-        {.host = Host::kOwn, .engine = engine, .version2 = true, .executor = engine ? "" : oci});
+        {.host = Host::kOwn, .engine = engine, .executor = engine ? "" : oci});
     ASSERT_TRUE(node_->Launch());
     const std::string path = SourceDirectory() + "/tests/integration/clients/" + script;
     const TemporaryFolder reports;

@@ -42,3 +42,4 @@ swarm_add_test(plugin_lists_test LABEL integration WAITS TIMEOUT 300 SOURCES plu
 swarm_add_namespace_test(dead_machine_test dead_machine_test.py integration)
 swarm_add_test(every_method_test LABEL integration WAITS TIMEOUT 600 SOURCES every_method_test.cpp
   LINK swarm_test_cluster swarm_core_internal)
+swarm_slow_cases(agents_scale_test)

@@ -209,7 +209,7 @@ class AgentsScaleTest : public ::testing::Test {
 };
 
 TEST_F(AgentsScaleTest, ConnectedAgentsAreCheapAndComeBackTogether) {
-  ASSERT_TRUE(manager().Start({"--executor", "process"})) << manager().log();
+  ASSERT_TRUE(manager().Start()) << manager().log();
   const pid_t pid = manager().process().pid();
   ASSERT_NO_FATAL_FAILURE(Enrol());
   const long before = MemoryOf(pid);

@@ -140,8 +140,10 @@ TEST_F(ComebackTest, RecoversAfterAllCertificatesHaveExpired) {
   ASSERT_TRUE(group_.StartAsEntered({"m1", "m2", "m3"})) << group_.Logs();
   EXPECT_TRUE(ListsService("m1", "kept"));
   for (const char* name : {"m1", "m2", "m3"}) EXPECT_TRUE(IsReady("m1", name)) << group_.Logs();
-  // The worker can join again, because its flags still have the join token.
-  ASSERT_TRUE(group_.StartAsEntered({"w1"})) << group_["w1"].log();
+  // A worker cannot renew its expired certificate, so it needs the join token.
+  ASSERT_TRUE(group_["w1"].Start(
+      {"--join-addr", group_["m1"].address(), "--join-token", JoinToken(group_["m1"], "worker")}))
+      << group_["w1"].log();
   EXPECT_TRUE(IsReady("m1", "w1")) << group_.Logs();
 }
 
@@ -204,7 +206,7 @@ TEST_F(ComebackTest, ARemovedWorkerIsToldHowToJoinAgain) {
   EXPECT_THAT(group_["w1"].Ctl({"node", "ls"}).err, HasSubstr("was removed from its cluster"));
   ASSERT_TRUE(group_["w1"].Stop());
   Remove("w1", {"certificates", "raft", "state.json"});
-  ASSERT_TRUE(group_.StartAsEntered({"w1"})) << group_["w1"].log();
+  ASSERT_TRUE(group_.Enter(group_["w1"], "worker")) << group_["w1"].log();
   EXPECT_TRUE(IsReady("m1", "w1"));
 }
 

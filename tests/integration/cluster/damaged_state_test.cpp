@@ -123,13 +123,11 @@ class DamagedStateTest : public testing::Test {
     Stop();
   }
 
-  bool Start(const std::string& snapshot_interval = "0", std::vector<std::string> arguments = {}) {
-    const std::string config = manager_.folder() / "swarmd.yaml";
-    WriteText(config,
-              "plugins:\n  executor: [{use: sim, default: true}]\n  consensus: {use: raft, "
-              "segment_bytes: 65536, snapshot_interval: " +
-                  snapshot_interval + "}\n");
-    arguments.insert(arguments.end(), {"--config", config});
+  bool Start(const std::string& snapshot_interval = "0", const Words& arguments = {}) {
+    manager_.Configure(
+        "plugins:\n  executor: [{use: sim, default: true}]\n  consensus: {use: raft, "
+        "segment_bytes: 65536, snapshot_interval: " +
+        snapshot_interval + "}\n");
     log_before_ = manager_.log().size();
     return manager_.Start(arguments);
   }
@@ -279,7 +277,7 @@ TEST_F(DamagedStateTest, AManagerWithoutItsLogBeginsNoNewCluster) {
   }
   EXPECT_THAT(reason, HasSubstr("empty cluster instead, remove certificates, raft and state.json"));
   RemoveMembership(manager_);
-  ASSERT_TRUE(Start()) << LastStartLog();
+  ASSERT_TRUE(manager_.CreateCluster()) << LastStartLog();
   EXPECT_EQ(CountConfigs(), 0);
   Stop();
   RestoreFiles(state_, files_);
@@ -353,7 +351,7 @@ TEST(DamagedGroupTest, OneOfThreeManagersIsReplacedByFollowingItsError) {
     }));
     ASSERT_EQ(done.code, 0) << done.err;
     RemoveMembership(group["m3"]);
-    ASSERT_TRUE(group.StartAsEntered({"m3"})) << group.Logs();
+    ASSERT_TRUE(group.Enter(group["m3"])) << group.Logs();
     EXPECT_TRUE(ManagerIs(group["m1"], "m3", "REACHABLE")) << group.Logs();
   }
   // Without m1, a write needs m3's log, so afterwards m3 has the data itself.

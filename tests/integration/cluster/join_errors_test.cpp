@@ -23,7 +23,7 @@ constexpr const char* kEarly = "172800";  // two days ahead: certificates of the
 class JoinErrorsTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(manager().Start({"--executor", "process"})) << manager().log();
+    ASSERT_TRUE(manager().Start()) << manager().log();
     token_ = JoinToken(manager(), "worker");
   }
   TestNode& manager() { return minted_.manager(); }

@@ -17,8 +17,10 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-constexpr const char* kSimulated =
-    "version: 2\nplugins:\n  executor: [{use: sim}]\n  network: {use: none}\n";
+constexpr const char* kSimulated = "plugins: {executor: [{use: sim}]}\n";
+// The built-in executors. Give such a node --engine-addr, or it looks for the machine's engine.
+constexpr const char* kAutoExecutor =
+    "plugins:\n  executor: [{use: auto, default: true}, {use: process}]\n";
 
 class LocalNode : public TestNode {
  public:
@@ -83,8 +85,6 @@ TEST(MembershipTest, ANewNodeWaitsAndCommandsSuggestInit) {
   const Words join = node.JoinLine("worker");
   EXPECT_THAT(said, HasSubstr("    swarmctl join " + join[1] + " " + join[2] + "\n"));
   EXPECT_THAT(said, HasSubstr("run `swarmctl web`"));
-  EXPECT_THAT(node.GoodCtl({"cluster", "inspect", "--format", "json"}),
-              HasSubstr("\"swarm.version\""));
   EXPECT_THAT(node.Error({"init"}), HasSubstr("in a cluster already"));
   ASSERT_TRUE(node.Restart({}, SIGKILL));
   EXPECT_EQ(node.GoodCtl({"node", "ls", "-q"}), IdIn(said) + "\n");
@@ -309,18 +309,22 @@ TEST(MembershipTest, TheFirstOfTwoLockedManagersDoesNotWaitForTheOther) {
   second.GoodCtl({"leave", "--force"});
 }
 
-TEST(MembershipTest, FlagsAndStateFoldersAlsoWorkWithAVersionInTheYamlFile) {
-  LocalNode old("plugins: {executor: [{use: sim}]}\n");
-  ASSERT_TRUE(old.Launch());
-  const std::string id = old.GoodCtl({"node", "ls", "-q"});
-  EXPECT_THAT(old.Error({"init"}), HasSubstr("`version: 3`"));
-  old.Configure(kSimulated);
-  ASSERT_TRUE(old.Restart());
-  EXPECT_EQ(old.GoodCtl({"node", "ls", "-q"}), id);
-  EXPECT_THAT(old.GoodCtl({"cluster", "inspect", "--format", "json"}),
-              Not(HasSubstr("swarm.version")));
+TEST(MembershipTest, WithoutTheKeyVersionANodeCreatesAClusterAndKeepsIt) {
+  LocalNode first;
+  first.OmitVersion();
+  ASSERT_TRUE(first.Launch());
+  const std::string id = first.GoodCtl({"node", "ls", "-q"});
+  EXPECT_THAT(first.Error({"init"}), HasSubstr("`version: 3`"));
+  first.Configure(kSimulated + std::string("version: 3\n"));
+  ASSERT_TRUE(first.Restart());
+  EXPECT_EQ(first.GoodCtl({"node", "ls", "-q"}), id);
+}
 
-  const Words join = old.JoinLine("worker");
+TEST(MembershipTest, JoinFlagsDoNotBringBackANodeThatHasLeft) {
+  LocalNode first;
+  ASSERT_TRUE(first.CreateCluster());
+
+  const Words join = first.JoinLine("worker");
   const Words flags = {"--join-addr", join[1], "--join-token", join[2]};
   LocalNode worker;
   ASSERT_TRUE(worker.Launch(flags));
@@ -329,6 +333,7 @@ TEST(MembershipTest, FlagsAndStateFoldersAlsoWorkWithAVersionInTheYamlFile) {
   EXPECT_TRUE(worker.IsInNoCluster());
 }
 
+// Nodes of the previous release read this label.
 TEST(MembershipTest, TheVersionLabelSurvivesAnUpdateThatLeavesItOut) {
   if (Execute({"curl", "--version"}).code != 0) GTEST_SKIP() << "there is no curl command";
   LocalNode node;
@@ -357,7 +362,7 @@ TEST(DefaultsTest, TheExecutorIsChosenOnceByWhetherAnEngineAnswers) {
   const Words there = {"--engine-addr", "unix://" + engine.docker_socket()};
   const Words absent = {"--engine-addr", "unix://" + engine.folder() / "absent.sock"};
   for (const bool answers : {true, false}) {
-    LocalNode node("version: 2\nplugins: {network: {use: none}}\n");
+    LocalNode node(kAutoExecutor);
     const std::string chosen = answers ? "docker" : "oci";
     ASSERT_TRUE(node.Launch(answers ? there : absent)) << node.log();
     EXPECT_THAT(node.log(), HasSubstr("uses the executor " + chosen));
@@ -371,7 +376,7 @@ TEST(DefaultsTest, TheExecutorIsChosenOnceByWhetherAnEngineAnswers) {
 }
 
 TEST(DefaultsTest, AnUnprivilegedNodeCreatesACluster) {
-  LocalNode node("version: 2\n");
+  LocalNode node(kAutoExecutor + std::string("  network: {use: overlay, optional: true}\n"));
   if (geteuid() == 0) {
     Words nobody = {"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"};
     node.RunThrough(nobody);

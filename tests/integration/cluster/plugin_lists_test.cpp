@@ -30,14 +30,14 @@ TEST(PluginListsTest, AManagerWithAnotherListIsAWarningUntilItIsDemoted) {
   EXPECT_THAT(Good(equal), HasSubstr("With:     executor-process\nWithout:  executor-sim\n"));
   EXPECT_EQ(equal.err, "");
 
-  cluster.defaults().plugins = {"components: [{use: defaults}, {use: images}]"};
+  cluster.defaults().plugins = {"components: [{use: defaults}, {use: admission-policy}]"};
   ASSERT_TRUE(cluster.StartNode("c"));
   ASSERT_TRUE(cluster.AwaitManagers(3));
-  const std::string difference = "images: a and b lack it; c has it";
+  const std::string difference = "admission-policy: a and b lack it; c has it";
   EXPECT_THAT(cluster["b"].Ctl({"plugin", "ls"}).err, HasSubstr(difference));
   const nlohmann::json nodes = a.Json({"plugin", "ls", "--cluster"});
-  EXPECT_EQ(nodes.at(2).at("plugins").at("images"), nodes.at(2).at("version"));
-  EXPECT_THAT(a.GoodCtl({"node", "inspect", "c"}), HasSubstr(", images, "));
+  EXPECT_EQ(nodes.at(2).at("plugins").at("admission-policy"), nodes.at(2).at("version"));
+  EXPECT_THAT(a.GoodCtl({"node", "inspect", "c"}), HasSubstr(", admission-policy, "));
 
   Member* leader = cluster.Leader();
   ASSERT_NE(leader, nullptr);

@@ -29,8 +29,8 @@ class RolesTest : public testing::Test {
   // Creates a global service, and returns whether `count` tasks reach RUNNING.
   bool StartGlobalService(const std::string& through, std::size_t count) {
     const Finished created =
-        group_[through].Ctl({"service", "create", "--name", "job", "--image", "none", "--mode",
-                             "global", "--args", "sleep,100000"});
+        group_[through].Ctl({"service", "create", kAsProcess, "--name", "job", "--image", "none",
+                             "--mode", "global", "--args", "sleep,100000"});
     EXPECT_EQ(created.code, 0) << created.err;
     return AwaitRunningTasks(through, count);
   }

@@ -31,8 +31,8 @@ class SafeModeTest : public testing::Test {
   // Each task adds its process id to the service's file.
   Finished Create(const std::string& service) {
     WriteText(folder_ / "task.sh", "echo $$ >> \"$1\"; exec sleep 300\n");
-    return group_["m1"].Ctl({"service", "create", "--name", service, "--mode", "global", "--image",
-                             "any", "--command", "/bin/sh", "--args",
+    return group_["m1"].Ctl({"service", "create", kAsProcess, "--name", service, "--mode", "global",
+                             "--image", "any", "--command", "/bin/sh", "--args",
                              folder_ / "task.sh" + "," + folder_ / service});
   }
   std::set<pid_t> Running(const std::string& service) const {

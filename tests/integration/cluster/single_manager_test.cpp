@@ -18,8 +18,9 @@ std::string FirstWord(const std::string& text) {
 }
 
 std::vector<std::string> CreateWeb(int replicas) {
-  return {"service", "create",    "--name",     "web",
-          "--image", "any",       "--replicas", std::to_string(replicas),
+  return {"service", "create",     kAsProcess,
+          "--name",  "web",        "--image",
+          "any",     "--replicas", std::to_string(replicas),
           "--args",  "sleep,3600"};
 }
 
@@ -76,8 +77,8 @@ TEST(SingleManagerTest, AFailingTaskIsReplaced) {
   TestNode manager;
   ASSERT_TRUE(manager.Start()) << manager.log();
   ASSERT_EQ(manager
-                .Ctl({"service", "create", "--name", "flaky", "--image", "any", "--restart-delay",
-                      "100ms", "--args", "sleep,3600"})
+                .Ctl({"service", "create", kAsProcess, "--name", "flaky", "--image", "any",
+                      "--restart-delay", "100ms", "--args", "sleep,3600"})
                 .code,
             0);
   ASSERT_TRUE(Eventually([&] { return manager.TasksIn("RUNNING") == 1; })) << manager.log();
@@ -152,8 +153,9 @@ TEST(SingleManagerTest, SaysWhatIsWrongWithArgumentsAndExitsWithOne) {
   const TemporaryFolder folder;
   const auto fails = [&](std::vector<std::string> arguments, const std::string& text) {
     arguments.insert(arguments.begin(),
-                     {swarmd, "--state-dir", folder / "state", "--listen-control-api", folder / "s",
-                      "--listen-remote-api", "127.0.0.1:0"});
+                     {swarmd, "--engine-addr", "unix://" + folder / "absent.sock", "--state-dir",
+                      folder / "state", "--listen-control-api", folder / "s", "--listen-remote-api",
+                      "127.0.0.1:0"});
     const Finished run = Execute(arguments);
     EXPECT_EQ(run.code, 1) << text << "\n" << run.err;
     EXPECT_NE(run.err.find(text), std::string::npos) << run.err;

@@ -58,18 +58,19 @@ std::string Yaml(const std::string& consensus, const std::string& proxy,
          "}\n  executor:\n    - {use: " + executor + ", default: true}\n";
 }
 
-void ExpectRunsAService(const std::string& yaml) {
+void ExpectRunsAService(const std::string& yaml, const Words& flags = {}) {
   TestNode manager;
   ASSERT_TRUE(manager.StartWithConfig(yaml)) << yaml << manager.log();
-  const Finished created = manager.Ctl({"service", "create", "--name", "web", "--image", "any",
-                                        "--replicas", "2", "--args", "sleep,3600"});
+  const Finished created = manager.Ctl(Words{"service", "create", "--name", "web", "--image", "any",
+                                             "--replicas", "2", "--args", "sleep,3600"} +
+                                       flags);
   ASSERT_EQ(created.code, 0) << created.err;
   EXPECT_TRUE(Eventually([&] { return manager.TasksIn("RUNNING") == 2; })) << yaml << manager.log();
 }
 
 TEST(SwapTest, ExecutorsShippedWithTheCore) {
   const std::string before = Digests();
-  ExpectRunsAService(Yaml("raft", "proxy-raft", "process"));
+  ExpectRunsAService(Yaml("raft", "proxy-raft", "process"), {kAsProcess});
   ExpectRunsAService(Yaml("raft", "proxy-raft", "sim"));
   EXPECT_EQ(Digests(), before);
 }

@@ -1,5 +1,5 @@
-// Three managers as real processes, without any configuration file: each manager answers, and the
-// group survives the loss of its leader.
+// Three managers as real processes: each manager answers, and the group survives the loss of its
+// leader.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -17,11 +17,7 @@ namespace {
 class ThreeManagersTest : public testing::Test {
  protected:
   void SetUp() override {
-    for (const char* name : {"m1", "m2", "m3"}) {
-      TestNode& node = cluster_.AddNode(name);
-      node.Configure("");
-      ASSERT_TRUE(cluster_.Enter(node)) << node.log();
-    }
+    for (const char* name : {"m1", "m2", "m3"}) ASSERT_TRUE(cluster_.StartNode(name));
     ASSERT_TRUE(Eventually([&] {
       return cluster_.node(0).Ctl({"node", "ls", "-q"}).out.size() > std::size_t{3} * 25;
     }));

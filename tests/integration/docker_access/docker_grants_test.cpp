@@ -174,7 +174,7 @@ TEST_F(DockerGrantsTest, ADeployerLoadsAndRunsImagesOfItsOwnNames) {
 }
 
 TEST_F(DockerGrantsTest, RevokingEndsStreamsAndCommands) {
-  ASSERT_TRUE(StartManager({.version2 = true}));
+  ASSERT_TRUE(StartManager({}));
   Grant("boss", {"--role", "admin"});
   Good(DockerAs("boss", {"service", "create", "--detach", "--no-resolve-image", "--name", "job",
                          "--label", "swarm.executor=process", "--entrypoint", "sh", "none", "-c",

@@ -48,7 +48,7 @@ TEST(DockerRouteRulesTest, EveryRouteHasARuleAndViewersOnlyRead) {
 class DockerRoutesTest : public GrantRig {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(StartManager({.version2 = true, .executor = "{use: sim, default: true}"}));
+    ASSERT_TRUE(StartManager({.executor = "{use: sim, default: true}"}));
     for (const char* stack : {"shop", "bank"}) ASSERT_NO_FATAL_FAILURE(AddStack(stack));
     Grant("viewer", {"--role", "viewer", "--stack", "shop"});
     Grant("deployer", {"--role", "deployer", "--stack", "shop"});

@@ -21,12 +21,7 @@ class DockerClientTest : public testing::Test {
   void SetUp() override {
     if (Execute({"docker", "--version"}).code != 0) GTEST_SKIP() << "there is no docker command";
   }
-  void StartManager() {
-    ASSERT_TRUE(manager_.StartWithConfig("plugins:\n  path: [" + BuildDirectory() +
-                                         "/plugins]\n  control: [{use: controlapi}, "
-                                         "{use: dockerapi}]\n"))
-        << manager_.log();
-  }
+  void StartManager() { ASSERT_TRUE(manager_.Start()) << manager_.log(); }
 
   std::string ErrorOfDocker(const std::vector<std::string>& arguments) {
     const Finished done = manager_.Docker(arguments);
@@ -43,6 +38,7 @@ TEST_F(DockerClientTest, AServiceIsCreatedUpdatedRolledBackAndRemoved) {
   EXPECT_THAT(manager_.GoodDocker({"info"}), HasSubstr("Swarm: active"));
   manager_.GoodDocker({"service",
                        "create",
+                       kAsProcess,
                        "--name",
                        "web",
                        "--replicas",
@@ -181,7 +177,8 @@ TEST_F(DockerClientTest, EventsTellWhatChanges) {
         {"network", "create", "--driver", "overlay", "n" + std::to_string(count++)});
     return ReadText(log).contains("\"Type\":\"network\"");
   })) << ReadText(log);
-  manager_.GoodDocker({"service", "create", "--detach", "--name", "web", "any", "sleep", "3600"});
+  manager_.GoodDocker(
+      {"service", "create", "--detach", kAsProcess, "--name", "web", "any", "sleep", "3600"});
   manager_.GoodDocker({"service", "update", "--detach", "--replicas", "2", "web"});
   EXPECT_TRUE(Eventually([&] { return ReadText(log).contains("\"replicas.new\":\"2\""); }))
       << ReadText(log);

@@ -71,10 +71,7 @@ class DockerComparisonTest : public testing::Test {
     ASSERT_TRUE(engine_.Start()) << engine_.log();
     const Finished begun = engine_.Docker({"swarm", "init", "--advertise-addr", engine_.ip()});
     ASSERT_EQ(begun.code, 0) << begun.err;
-    ASSERT_TRUE(manager_.StartWithConfig(
-        "plugins:\n  path: [" + BuildDirectory() +
-        "/plugins]\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: dockerapi}]\n"))
-        << manager_.log();
+    ASSERT_TRUE(manager_.StartWithConfig("plugins: {executor: [{use: sim}]}\n")) << manager_.log();
     ours_ = "unix://" + manager_.docker_socket();
     their_name_ = Line(engine_.Docker({"info", "--format", "{{.Name}}"}));
     our_name_ = Line(engine_.DockerAt(ours_, {"info", "--format", "{{.Name}}"}));
@@ -140,7 +137,7 @@ TEST_F(DockerComparisonTest, Services) {
                    "--limit-memory", "64M",
                    "--reserve-cpu",  "0.1",
                    "--constraint",   "node.role==manager",
-                   "--mount",        "type=volume,source=data,target=/data",
+                   "--mount",        "type=volume,source=data,target=/data,readonly",
                    "--publish",      "8080:80",
                    "busybox:latest", "serve"}));
   ExpectSame(with({"--name", "web", "busybox:latest", "serve"}));

@@ -18,12 +18,8 @@ class DockerMembershipTest : public testing::Test {
   }
 
   static bool StartNode(TestNode& node, const Words& more = {}) {
-    const std::string config = node.folder() / "swarmd.yaml";
-    WriteText(config,
-              "plugins:\n  path: [" + BuildDirectory() + "/plugins]\n  executor: [{use: sim}]\n");
-    Words arguments = {"--config", config};
-    arguments.insert(arguments.end(), more.begin(), more.end());
-    return node.Start(arguments);
+    node.Configure("plugins: {executor: [{use: sim}]}\n");
+    return node.Start(more);
   }
   // Returns the client's output, including its errors.
   static std::string Docker(TestNode& node, Words arguments, const std::string& input = "") {

@@ -17,10 +17,7 @@ using Json = nlohmann::json;
 class DockerToolsTest : public testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(manager_.StartWithConfig(
-        "plugins:\n  path: [" + BuildDirectory() +
-        "/plugins]\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: dockerapi}]\n"))
-        << manager_.log();
+    ASSERT_TRUE(manager_.StartWithConfig("plugins: {executor: [{use: sim}]}\n")) << manager_.log();
   }
   std::string Socket() const { return "unix://" + manager_.docker_socket(); }
 

@@ -25,10 +25,7 @@ class StacksTest : public testing::Test {
   void SetUp() override {
     if (Execute({"docker", "--version"}).code != 0) GTEST_SKIP() << "there is no docker command";
     manager_.ListenOn(FreeAddress());
-    ASSERT_TRUE(manager_.StartWithConfig(
-        "plugins:\n  path: [" + BuildDirectory() +
-        "/plugins]\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: dockerapi}]\n"))
-        << manager_.log();
+    ASSERT_TRUE(manager_.StartWithConfig("plugins: {executor: [{use: sim}]}\n")) << manager_.log();
     teams_.Begin(manager_, {.simulated = true});
   }
   // Removes empty values, which some clients leave out.
@@ -90,9 +87,14 @@ TEST_F(StacksTest, DockerAndSwarmctlDeployTheSameServices) {
     manager_.GoodDocker({"stack", "deploy", "-c", path, "one"});
     const Json theirs = Services();
     const std::set<std::string> tasks = Tasks();
-    EXPECT_THAT(manager_.GoodCtl({"stack", "deploy", "--resolve-image=never", "-c", path, "one"}),
-                Not(HasSubstr("updated")));
-    EXPECT_EQ(Json::diff(theirs, Services()), Json::array());
+    manager_.GoodCtl({"stack", "deploy", "--resolve-image=never", "-c", path, "one"});
+    // Only swarmctl gives a service without `deploy` the labels for Compose's behaviour.
+    Json redeployed = Services();
+    for (Json& spec : redeployed) {
+      for (const char* label : {"swarm.may-complete", "swarm.may-start-unhealthy"})
+        spec["annotations"]["labels"].erase(label);
+    }
+    EXPECT_EQ(Json::diff(theirs, redeployed), Json::array());
     EXPECT_EQ(Tasks(), tasks);
     EXPECT_THAT(manager_.GoodCtl({"stack", "rm", "one"}), HasSubstr("service one_"));
 
@@ -108,9 +110,10 @@ TEST_F(StacksTest, DockerAndSwarmctlDeployTheSameServices) {
 
 TEST_F(StacksTest, DockersClientDeploysChangedSecrets) {
   const TemporaryFolder folder;
-  WriteText(folder / "compose.yaml",
-            "version: '3.8'\nservices:\n  db: {image: 'db:1', secrets: [pw]}\n"
-            "secrets: {pw: {file: ./pw.txt}}\n");
+  WriteText(
+      folder / "compose.yaml",
+      "version: '3.8'\nservices:\n  db: {image: 'db:1', secrets: [pw], deploy: {replicas: 1}}\n"
+      "secrets: {pw: {file: ./pw.txt}}\n");
   const auto deploy = [&](const std::string& password) {
     WriteText(folder / "pw.txt", password);
     manager_.GoodDocker({"stack", "deploy", "-c", folder / "compose.yaml", "shop"});
@@ -164,7 +167,6 @@ TEST_F(StacksTest, AStackIsChangedScaledAndRemoved) {
   write("first", "2");
   const Finished done = manager_.Ctl(deploy);
   ASSERT_EQ(done.code, 0) << done.err;
-  EXPECT_THAT(done.err, HasSubstr("compose.yaml:10:5: services.web.container_name has no effect"));
   EXPECT_THAT(manager_.GoodCtl({"stack", "ls"}), HasSubstr("shop  2"));
   EXPECT_TRUE(Eventually([this] {
     return manager_.GoodCtl({"stack", "services", "shop"}).find("2/2") != std::string::npos;

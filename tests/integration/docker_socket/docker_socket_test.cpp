@@ -96,7 +96,7 @@ TEST_P(MountedSocketTest, ReachesTheClusterAlsoAfterRestarts) {
 
 TEST_P(MountedSocketTest, TheLabelGivesAViewersRightsAlsoAfterARestart) {
   if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
-  TestCluster cluster(ContainerNodeWithAccess(GetParam(), Host::kLoopback));
+  TestCluster cluster(ContainerNode(GetParam(), Host::kLoopback));
   ASSERT_TRUE(cluster.StartNode("n1"));
   TestNode& node = cluster["n1"];
   LoadToolImage(node);
@@ -123,29 +123,27 @@ TEST_P(MountedSocketTest, TheLabelGivesAViewersRightsAlsoAfterARestart) {
 INSTANTIATE_TEST_SUITE_P(Executors, MountedSocketTest, testing::Values("docker", "oci"),
                          [](const auto& executor) { return std::string(executor.param); });
 
-// These nodes have their own /run, which has no docker.sock.
-TEST(DockerSocketTest, TheMountIsNotRedirectedWithOldDefaultsOrTaskSocketNever) {
+// The node has its own /run, which has no docker.sock.
+TEST(DockerSocketTest, TheMountIsNotRedirectedWithTaskSocketNever) {
   if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
-  for (const bool version2 : {false, true}) {
-    NodeOptions options = ContainerNode("oci", Host::kLoopback);
-    options.version2 = version2;
-    if (version2)
-      options.plugins = {"control: [{use: controlapi}, {use: dockerapi, task_socket: never}]"};
-    options.prefix = {"unshare", "--mount", "sh", "-c", R"(mount -t tmpfs run /run && exec "$@")",
-                      "-"};
-    TestCluster cluster(options);
-    ASSERT_TRUE(cluster.StartNode("n1"));
-    TestNode& node = cluster["n1"];
-    LoadToolImage(node);
-    node.GoodDocker(ToolService("1"));
-    EXPECT_TRUE(Eventually(
-        [&] {
-          return node.Api("GET", "/tasks").body.find("not found: /var/run/docker.sock") !=
-                 std::string::npos;
-        },
-        60s))
-        << node.Api("GET", "/tasks").body;
-  }
+
+  NodeOptions options = ContainerNode("oci", Host::kLoopback);
+
+  options.plugins = {"control: [{use: controlapi}, {use: dockerapi, task_socket: never}]"};
+  options.prefix = {"unshare", "--mount", "sh", "-c", R"(mount -t tmpfs run /run && exec "$@")",
+                    "-"};
+  TestCluster cluster(options);
+  ASSERT_TRUE(cluster.StartNode("n1"));
+  TestNode& node = cluster["n1"];
+  LoadToolImage(node);
+  node.GoodDocker(ToolService("1"));
+  EXPECT_TRUE(Eventually(
+      [&] {
+        return node.Api("GET", "/tasks").body.find("not found: /var/run/docker.sock") !=
+               std::string::npos;
+      },
+      60s))
+      << node.Api("GET", "/tasks").body;
 }
 
 // The node sees a folder of the test as /run.
@@ -157,9 +155,8 @@ class StandardPathTest : public testing::Test {
   }
 
   // Starts the node, and returns what /run/docker.sock answers then.
-  std::string PingAfterStart(bool engine_installed, const std::string& version = "version: 2\n",
-                             const std::string& settings = "") {
-    WriteText(folder_ / "swarmd.yaml", version + "plugins:\n  path: [" + BuildDirectory() +
+  std::string PingAfterStart(bool engine_installed, const std::string& settings = "") {
+    WriteText(folder_ / "swarmd.yaml", "version: 3\nplugins:\n  path: [" + BuildDirectory() +
                                            "/plugins]\n  network: {use: none}\n"
                                            "  executor: [{use: process, default: true}]\n"
                                            "  control: [{use: controlapi}, {use: dockerapi" +
@@ -200,9 +197,8 @@ TEST_F(StandardPathTest, DoesNotReplaceAnExistingFile) {
 }
 
 TEST_F(StandardPathTest, IsNotServedAgainstTheSettings) {
-  EXPECT_EQ(PingAfterStart(false, "version: 2\n", ", link_docker_sock: false"), "");
-  EXPECT_EQ(PingAfterStart(false, "version: 2\n", R"(, engine: "unix:///run/docker.sock")"), "");
-  EXPECT_EQ(PingAfterStart(false, ""), "");
+  EXPECT_EQ(PingAfterStart(false, ", link_docker_sock: false"), "");
+  EXPECT_EQ(PingAfterStart(false, R"(, engine: "unix:///run/docker.sock")"), "");
 }
 
 TEST(DockerSocketTest, AnImagesPlatformsComeFromItsRegistryOnLoopback) {

@@ -1,5 +1,4 @@
-// Options for nodes that run containers and have `version: 2` in their YAML file, and an image for
-// those containers.
+// Options for nodes that run containers, and an image for those containers.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -13,18 +12,11 @@ namespace swarm::test {
 
 // `executor` is "docker" or "oci".
 inline NodeOptions ContainerNode(const std::string& executor, Host host) {
-  NodeOptions options{.host = host, .engine = executor == "docker", .version2 = true};
+  NodeOptions options{.host = host, .engine = executor == "docker"};
   if (!options.engine) {
     options.executor =
         R"({use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: "$FOLDER/run"})";
   }
-  return options;
-}
-
-// Like ContainerNode, plus the plugin `access`, which authorises viewers and grants.
-inline NodeOptions ContainerNodeWithAccess(const std::string& executor, Host host) {
-  NodeOptions options = ContainerNode(executor, host);
-  options.plugins = {"components: [{use: defaults}, {use: access}]"};
   return options;
 }
 

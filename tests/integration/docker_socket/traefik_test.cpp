@@ -80,9 +80,9 @@ TEST(TraefikTest, RoutesToTasksOnThreeNodesThroughRestartsAndAnUpdate) {
   if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
   const Finished where = Execute({SourceDirectory() + "/tools/fetch/traefik", "--where"});
   if (where.code != 0) GTEST_SKIP() << where.err;
-  TestCluster cluster(ContainerNodeWithAccess("docker", Host::kOwn));
+  TestCluster cluster(ContainerNode("docker", Host::kOwn));
   ASSERT_TRUE(cluster.StartNode("n1"));
-  cluster.defaults() = ContainerNodeWithAccess("oci", Host::kOwn);
+  cluster.defaults() = ContainerNode("oci", Host::kOwn);
   ASSERT_TRUE(cluster.StartNode("n2") && cluster.StartNode("n3") && cluster.AwaitManagers(3));
   TestNode& n1 = cluster["n1"];
   LoadToolImage(n1);

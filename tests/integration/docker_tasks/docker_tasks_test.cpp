@@ -23,8 +23,7 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
     const std::string executor = GetParam();
     if (const auto why = TestCluster::NoEngines(); why && executor != "process")
       GTEST_SKIP() << *why;
-    cluster_.defaults() = {
-        .host = Host::kLoopback, .version2 = true, .executor = "{use: sim, default: true}"};
+    cluster_.defaults() = {.host = Host::kLoopback, .executor = "{use: sim, default: true}"};
     ASSERT_TRUE(cluster_.StartNode("n1"));
     cluster_.defaults() = ContainerNode(executor, Host::kLoopback);
     if (executor == "process") cluster_.defaults().executor = "{use: process, default: true}";
@@ -40,8 +39,10 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
     ASSERT_TRUE(Eventually([this] { return RunningTasks(*manager_, "web") == 1; }, 60s))
         << manager_->Ctl({"service", "ps", "web"}).out;
     task_ = Tasks(*manager_, "web").at(0).id;
-    id_ = FirstLineOf(manager_->GoodDocker({"ps", "-q", "--filter", "name=web"}));
+    id_ = FirstLineOf(
+        manager_->GoodDocker({"ps", "-q", "--filter", "node=n2", "--filter", "name=web"}));
     ASSERT_EQ(id_.size(), 12U);
+    EXPECT_EQ(manager_->GoodDocker({"ps", "-q"}), "") << "a node lists only its own containers";
   }
 
   // The script has the container's short ID in $ID, and a folder in $HERE.
@@ -54,8 +55,9 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
 
   void ExpectDescription() {
     const std::string name = "web.1." + task_;
-    EXPECT_THAT(api_node_->GoodDocker({"ps", "--format", "{{.Names}} {{.Status}}"}),
-                StartsWith(name + " Up "));
+    EXPECT_THAT(
+        api_node_->GoodDocker({"ps", "--filter", "node=n2", "--format", "{{.Names}} {{.Status}}"}),
+        StartsWith(name + " Up "));
     EXPECT_EQ(
         api_node_->GoodDocker({"inspect", "-f", "{{.State.Status}} {{.Config.Entrypoint}}", name}),
         "running [sh]\n");
@@ -115,29 +117,32 @@ TEST_P(DockerTasksTest, AreContainersFromStartToEnd) {
   EXPECT_TRUE(Eventually(
       [this] {
         const Finished stats =
-            manager_->Docker({"stats", "--no-stream", "--format", "{{.Name}} {{.MemUsage}}"});
+            manager_->Docker({"stats", "--no-stream", "--format", "{{.Name}} {{.MemUsage}}", id_});
         return stats.out.starts_with("web.1." + task_) && stats.out.contains("iB / ");
       },
       60s));
 
-  const Finished removal = Script("docker rm -f $(docker ps -q)");
+  const Finished removal = Script("docker rm -f $(docker ps -qf node=n2)");
   EXPECT_NE(removal.code, 0);
   EXPECT_THAT(removal.err, HasSubstr("docker service update --force web"));
 
   const std::string output = manager_->folder() / "followed";
   Process follower({"docker", "logs", "-f", id_}, output, manager_->DockerEnvironment());
   ASSERT_TRUE(Eventually([&] { return !ReadText(output).empty(); }, 60s));
+  // A node reports the events of its own containers only.
   const std::string events = manager_->folder() / "events";
-  const Process listener({"docker", "events", "--since", "1", "--filter", "type=container",
-                          "--format", "{{.Action}} {{.Actor.ID}}"},
-                         events, manager_->DockerEnvironment());
+  const Process listener({"docker", "events", "--since", "1", "--filter", "event=start", "--filter",
+                          "event=die", "--format", "{{.Action}} {{.Actor.ID}}"},
+                         events, cluster_["n2"].DockerEnvironment());
   manager_->GoodDocker({"service", "update", "--detach", "--force", "web"});
   EXPECT_EQ(follower.Wait(60s), 0);
   EXPECT_TRUE(Eventually([&] { return ReadText(events).contains("die " + id_); }, 60s))
       << ReadText(events);
   EXPECT_THAT(ReadText(events), StartsWith("start " + id_));
-  EXPECT_THAT(manager_->GoodDocker({"ps", "-q"}), Not(HasSubstr(id_)));
-  EXPECT_THAT(manager_->GoodDocker({"ps", "-aq", "--filter", "status=exited"}), HasSubstr(id_));
+  EXPECT_THAT(manager_->GoodDocker({"ps", "-q", "--filter", "node=n2"}), Not(HasSubstr(id_)));
+  EXPECT_THAT(
+      manager_->GoodDocker({"ps", "-aq", "--filter", "node=n2", "--filter", "status=exited"}),
+      HasSubstr(id_));
   EXPECT_THAT(manager_->Docker({"exec", id_, "true"}).err, HasSubstr("is not running"));
 }
 

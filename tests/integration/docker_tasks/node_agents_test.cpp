@@ -67,8 +67,7 @@ void ExpectOnlyAViewersRights(TestNode& node) {
 
 TEST(NodeAgentsTest, PrometheusOnEveryNodeFindsEachContainerOnce) {
   if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
-  NodeOptions options = ContainerNodeWithAccess("oci", Host::kOwn);
-  options.version3 = true;
+  NodeOptions options = ContainerNode("oci", Host::kOwn);
   TestCluster cluster(options);
   ASSERT_TRUE(cluster.StartNode("n1") && cluster.StartNode("n2", "manager") &&
               cluster.StartNode("n3", "worker"));

@@ -16,7 +16,7 @@ import docker
 client = docker.from_env(version="auto")
 container = client.containers.get(sys.argv[1])
 assert container.status == "running", container.attrs
-assert container in client.containers.list(filters={"label": "com.docker.swarm.task.id"})
+assert container in client.containers.list(filters={"label": "com.docker.swarm.task.id", "node": "n2"})
 assert next(container.logs(stderr=False, stream=True, follow=True)) == b"started\n"
 assert container.exec_run(["sh", "-c", "exit 7"]).exit_code == 7
 sample = next(container.stats(decode=True))

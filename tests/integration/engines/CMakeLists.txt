@@ -15,3 +15,6 @@ swarm_add_test(engine_test LABEL integration WAITS TIMEOUT 300 SOURCES engine_te
 swarm_with_newer_engine(engine_test)
 swarm_add_test(engine_hosts_test LABEL interop WAITS TIMEOUT 600 SOURCES engine_hosts_test.cpp
   LINK swarm_test_cluster)
+foreach(suite engine_faults_test engine_takeover_test docker_engines_test engine_hosts_test)
+  swarm_slow_cases(${suite})
+endforeach()

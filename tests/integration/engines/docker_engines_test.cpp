@@ -36,7 +36,7 @@ class DockerEnginesTest : public testing::Test {
     }
     ASSERT_TRUE(manager_.StartWithConfig(
         "plugins:\n  path: [" + BuildDirectory() +
-        "/plugins]\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: dockerapi}]\n"
+        "/plugins]\n  executor: [{use: sim}]\n"
         "  components:\n  - use: defaults\n  - use: engine-pool\n    engines: ['tcp://" +
         first_.ip() + ":2376', " + addresses + "]\n    tls_ca: '" + (keys_ / "ca.pem") +
         "'\n    tls_cert: '" + (keys_ / "client.pem") + "'\n    tls_key: '" +

@@ -9,3 +9,6 @@ swarm_add_test(etcd_setups_test LABEL integration WAITS TIMEOUT 900 SOURCES etcd
 foreach(suite etcd_managers_test etcd_faults_test etcd_setups_test)
   swarm_with_other_etcd(${suite})
 endforeach()
+swarm_slow_cases(etcd_managers_test EXCEPT *.TwoManagersChangeRolesAndOneSurvivorGoesOn)
+swarm_slow_cases(etcd_faults_test)
+swarm_slow_cases(etcd_setups_test)

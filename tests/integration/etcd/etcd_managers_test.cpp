@@ -42,8 +42,8 @@ std::set<std::string> TaskIds(const Member& manager) {
 }
 
 void RunService(const Member& manager) {
-  manager.GoodCtl({"service", "create", "--name", "confidential", "--image", "none", "--replicas",
-                   "2", "--command", "sleep", "--args", "600"});
+  manager.GoodCtl({"service", "create", kAsProcess, "--name", "confidential", "--image", "none",
+                   "--replicas", "2", "--command", "sleep", "--args", "600"});
   ASSERT_TRUE(Eventually([&] { return RunningTasks(manager, "confidential") == 2; }, 60s));
 }
 
@@ -174,15 +174,16 @@ TEST(EtcdManagersTest, TasksRunThroughAnOutageAndARestartDuringIt) {
   EXPECT_EQ(TaskIds(a), tasks);
 }
 
-TEST(EtcdManagersTest, AFailedFirstStartCanBeRepeated) {
+TEST(EtcdManagersTest, AFailedInitCanBeRepeated) {
   EtcdServers etcd;
   TestCluster cluster({.executor = "{use: sim}", .plugins = {etcd.Consensus()}}, AtEnd::kKill);
   etcd.Kill(0);
-  ASSERT_FALSE(cluster.StartNode("a"));
-  EXPECT_THAT(cluster["a"].log(), HasSubstr("no endpoint of etcd answers"));
+  TestNode& a = cluster.AddNode("a");
+  ASSERT_TRUE(a.Launch());
+  EXPECT_THAT(a.Ctl({"init"}).err, HasSubstr("no endpoint of etcd answers"));
   etcd.Start(0);
   ASSERT_TRUE(etcd.AwaitHealth());
-  ASSERT_TRUE(cluster["a"].Start());
+  ASSERT_TRUE(cluster.Enter(a));
   EXPECT_TRUE(cluster.StartNode("b", "worker")) << "the cluster must still have its root CA's key";
 }
 
@@ -241,15 +242,15 @@ TEST(EtcdManagersTest, TlsAndTokensThatExpire) {
         .executor = "{use: sim}",
         .plugins = {etcd.Consensus("ca_file: " + files / ca + ", cert_file: " + files / client +
                                    ".pem, key_file: " + files / client +
-                                   "-key.pem, user: swarmd, "
+                                   "-key.pem, user: swarmd, compact: false, "
                                    "password_file: " +
                                    files / password + ", prefix: " + prefix)}};
   };
   TestCluster cluster({}, AtEnd::kKill);
   const auto refusal = [&](NodeOptions options) {
     TestNode& node = cluster.AddNodeWith(std::move(options));
-    EXPECT_FALSE(node.Start());
-    return node.log();
+    EXPECT_TRUE(node.Launch());
+    return node.Ctl({"init"}).err;
   };
   EXPECT_THAT(refusal(settings("stranger.pem", "client", "right", "/swarmd")),
               HasSubstr("unknown authority"));

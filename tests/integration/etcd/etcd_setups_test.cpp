@@ -47,6 +47,19 @@ class EtcdSetupsTest : public testing::Test {
   static std::string Url(const EtcdServers& etcd, int member = 0) {
     return "'" + etcd.urls()[member] + "'";
   }
+  // `init` needs a majority of the endpoints. So this creates the cluster on `etcd` alone, and then
+  // restarts its manager "a" with all `endpoints`.
+  static bool StartAndAddEndpoints(TestCluster& cluster, const EtcdServers& etcd,
+                                   const std::string& endpoints) {
+    TestNode& a = cluster.AddNodeWith({.name = "a",
+                                       .executor = "{use: sim}",
+                                       .plugins = {etcd.Consensus()},
+                                       .ctl_timeout = "5s"});
+    if (!cluster.Enter(a) || !a.Stop()) return false;
+    a.Configure("plugins: {executor: [{use: sim}], " + EtcdConsensus(endpoints) + "}\n");
+    return a.Start();
+  }
+
   bool Write(const TestNode& node) {
     const std::string label = "n=" + std::to_string(++writes_);
     return node.Ctl({"node", "update", node.name(), "--label", label}).code == 0;
@@ -90,33 +103,26 @@ TEST_F(EtcdSetupsTest, AUserThatMayNotCompactIsDetectedAtStartup) {
   // Compaction needs the role root from etcd 3.4.42, 3.5.28 and 3.6.9 on.
   const bool denied = etcd.Ctl({"--user=swarmd:right", "compact", "1"}).code != 0;
   TestCluster cluster({}, AtEnd::kKill);
-  const auto add_first_node = [&](bool version3, const std::string& more) -> TestNode& {
+  const auto add_first_node = [&](const std::string& more) -> TestNode& {
     Good(etcd.Ctl({"--user=root:root", "del", "--prefix", "/swarmd/"}));
     NodeOptions options = NodeWithConsensus(etcd.Consensus(user + more));
-    options.version3 = version3;
     options.ctl_timeout = "";
     return cluster.AddNodeWith(options);
   };
   const std::string cure = "--auto-compaction-retention";
 
-  TestNode& earlier = add_first_node(false, "");
-  ASSERT_TRUE(earlier.CreateCluster());
-  ASSERT_TRUE(EventuallyWrites(earlier));
-  EXPECT_EQ(denied ? AwaitLog(earlier, cure) : earlier.log().contains(cure), denied);
-  earlier.Kill();
-
-  TestNode& current = add_first_node(true, "");
+  TestNode& current = add_first_node("");
   ASSERT_TRUE(current.Launch());
   const Finished init = current.Ctl({"init"});
   EXPECT_EQ(init.code != 0, denied);
   EXPECT_EQ(init.err.contains(cure), denied) << init.err;
   current.Kill();
 
-  TestNode& by_the_guide = add_first_node(true, ", compact: false");
+  TestNode& by_the_guide = add_first_node(", compact: false");
   ASSERT_TRUE(by_the_guide.CreateCluster());
   by_the_guide.Kill();
   Good(etcd.Ctl({"--user=root:root", "user", "grant-role", "swarmd", "root"}));
-  TestNode& root = add_first_node(true, "");
+  TestNode& root = add_first_node("");
   ASSERT_TRUE(root.CreateCluster());
   EXPECT_THAT(by_the_guide.log() + root.log(), Not(HasSubstr(cure)));
 }
@@ -184,7 +190,6 @@ TEST_F(EtcdSetupsTest, AManagerThatStartsOnAMinorityNamesTheUnreachableEndpoints
   TestCluster cluster(NodeWithConsensus(EtcdConsensus(endpoints)), AtEnd::kKill);
 
   NodeOptions options = NodeWithConsensus(EtcdConsensus(endpoints));
-  options.version3 = true;
   options.ctl_timeout = "";
   TestNode& current = cluster.AddNodeWith(options);
   ASSERT_TRUE(current.Launch());
@@ -192,19 +197,13 @@ TEST_F(EtcdSetupsTest, AManagerThatStartsOnAMinorityNamesTheUnreachableEndpoints
   EXPECT_EQ(Keys(etcd), "");
   current.Kill();
 
-  TestNode& earlier = cluster.AddNodeWith(NodeWithConsensus(EtcdConsensus(endpoints)));
-  const auto warnings = [&] {
-    return std::ranges::count_if(base::Split(earlier.log(), '\n'), [&](const std::string& line) {
-      return line.contains(kUnconfirmedLog) && line.contains(silent);
-    });
+  ASSERT_TRUE(StartAndAddEndpoints(cluster, etcd, endpoints));
+  const auto names_it = [&](const std::string& line) {
+    return line.contains(kUnconfirmedLog) && line.contains(silent);
   };
-  ASSERT_TRUE(earlier.CreateCluster());
-  ASSERT_TRUE(EventuallyWrites(earlier));
-  ASSERT_TRUE(earlier.Stop());
-  const auto at_creation = warnings();
-  EXPECT_GT(at_creation, 0);
-  ASSERT_TRUE(earlier.Start());
-  EXPECT_TRUE(Eventually([&] { return warnings() > at_creation; }, 60s));
+  EXPECT_TRUE(Eventually(
+      [&] { return std::ranges::any_of(base::Split(cluster["a"].log(), '\n'), names_it); }, 60s));
+  EXPECT_TRUE(EventuallyWrites(cluster["a"]));
 }
 
 TEST_F(EtcdSetupsTest, ABackupIsNotRestoredIntoALoneStranger) {
@@ -214,7 +213,6 @@ TEST_F(EtcdSetupsTest, ABackupIsNotRestoredIntoALoneStranger) {
   cluster["a"].GoodCtl({"cluster", "backup", files_ / "backup"});
   NodeOptions options =
       NodeWithConsensus(EtcdConsensus(Url(stranger) + ", 'http://" + FreeAddress() + "'"));
-  options.version3 = true;
   TestNode& restored = cluster.AddNodeWith(options);
   EXPECT_FALSE(restored.Start({"--restore", files_ / "backup"}));
   EXPECT_TRUE(AwaitLog(restored, stranger.urls()[0] + " lacks this cluster's log"));
@@ -228,9 +226,13 @@ TEST_F(EtcdSetupsTest, ALoneStrangerDoesNotRefuseAManagerThatJoins) {
   ASSERT_TRUE(cluster.StartNode("a"));
   cluster.defaults() =
       NodeWithConsensus(EtcdConsensus(Url(stranger) + ", 'http://" + FreeAddress() + "'"));
-  EXPECT_FALSE(cluster.StartNode("b"));
-  EXPECT_THAT(cluster["b"].log(), HasSubstr("too few endpoints of etcd answer"));
-  EXPECT_THAT(cluster["b"].log(), Not(HasSubstr("holds no cluster to join")));
+  TestNode& b = cluster.AddNode("b");
+  ASSERT_TRUE(b.Launch());
+  const std::string error =
+      Swarmctl(b.socket(), {"join", cluster["a"].address(), JoinToken(cluster["a"], "manager")})
+          .err;
+  EXPECT_THAT(error, HasSubstr("too few endpoints of etcd answer"));
+  EXPECT_THAT(error, Not(HasSubstr("holds no cluster to join")));
 }
 
 TEST_F(EtcdSetupsTest, ANewClusterUsesTheEtcdClusterWithMostEndpoints) {
@@ -250,10 +252,9 @@ TEST_F(EtcdSetupsTest, AStrangerWithAnOldCopyOrWithOtherUsersIsPassedOver) {
   AddUser(locked);
   const EtcdServers etcd;
   copy.Kill(0);
-  TestCluster cluster(
-      NodeWithConsensus(EtcdConsensus(Url(copy) + ", " + Url(locked) + ", " + Url(etcd))),
-      AtEnd::kKill);
-  ASSERT_TRUE(cluster.StartNode("a"));
+  TestCluster cluster({}, AtEnd::kKill);
+  ASSERT_TRUE(
+      StartAndAddEndpoints(cluster, etcd, Url(copy) + ", " + Url(locked) + ", " + Url(etcd)));
   TestNode& a = cluster["a"];
   EXPECT_TRUE(AwaitLog(a, "etcd at " + locked.urls()[0] + ": etcdserver: user name is empty"));
   Good(etcd.Ctl({"snapshot", "save", files_ / "snapshot"}));
@@ -270,9 +271,8 @@ TEST_F(EtcdSetupsTest, AStrangerWithAnOldCopyOrWithOtherUsersIsPassedOver) {
 TEST_F(EtcdSetupsTest, AManagerRefusesToStartIfNoEndpointHasItsLog) {
   const EtcdServers first;
   const EtcdServers second;
-  TestCluster cluster(NodeWithConsensus(EtcdConsensus(Url(first) + ", " + Url(second))),
-                      AtEnd::kKill);
-  ASSERT_TRUE(cluster.StartNode("a"));
+  TestCluster cluster({}, AtEnd::kKill);
+  ASSERT_TRUE(StartAndAddEndpoints(cluster, first, Url(first) + ", " + Url(second)));
   ASSERT_TRUE(cluster["a"].Stop());
   Good(first.Ctl({"del", "--prefix", "/"}));
   EXPECT_FALSE(cluster["a"].Start());
@@ -297,9 +297,11 @@ TEST_F(EtcdSetupsTest, APermissionErrorThroughTheProxyIsNotReportedAsAnOutage) {
   TestCluster cluster(
       NodeWithConsensus(EtcdConsensus("'" + etcd.StartProxy() + "'", user + ", prefix: /other")),
       AtEnd::kKill);
-  ASSERT_FALSE(cluster.StartNode("a"));
-  EXPECT_THAT(cluster["a"].log(), HasSubstr("readwrite /other/v1/"));
-  EXPECT_THAT(cluster["a"].log(), Not(HasSubstr("no endpoint of etcd answers")));
+  TestNode& a = cluster.AddNode("a");
+  ASSERT_TRUE(a.Launch());
+  const std::string error = Swarmctl(a.socket(), {"init"}).err;
+  EXPECT_THAT(error, HasSubstr("readwrite /other/v1/"));
+  EXPECT_THAT(error, Not(HasSubstr("no endpoint of etcd answers")));
 }
 
 // Newer versions of etcd demand a login for renewals, which their proxy does not pass on.
@@ -313,7 +315,8 @@ TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
   // If the proxy cannot renew the lease, it answers late, with a TTL below 600.
   const Finished renewed = Execute(renew + login + Words{"lease", "keep-alive", "--once", lease});
   const bool possible = renewed.out.contains("TTL(600)");
-  TestCluster cluster(NodeWithConsensus(EtcdConsensus("'" + proxy + "'", user)), AtEnd::kKill);
+  TestCluster cluster(
+      NodeWithConsensus(EtcdConsensus("'" + proxy + "'", user + ", compact: false")), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   EXPECT_TRUE(possible ? KeepsItsLease(etcd, login)
                        : AwaitLog(cluster["a"], "name etcd's members as endpoints"));
@@ -323,7 +326,7 @@ TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
 TEST_F(EtcdSetupsTest, ARunningManagerLogsInToARestoredEtcd) {
   EtcdServers etcd({.members = 3, .flags = quick_logins_.flags});
   const std::string user = AddUser(etcd);
-  TestCluster cluster(NodeWithConsensus(etcd.Consensus(user)), AtEnd::kKill);
+  TestCluster cluster(NodeWithConsensus(etcd.Consensus(user + ", compact: false")), AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("a"));
   TestNode& a = cluster["a"];
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(EventuallyWrites(a));

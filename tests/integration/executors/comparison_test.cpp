@@ -45,7 +45,6 @@ class ComparedNode {
  public:
   explicit ComparedNode(const std::string& runtime) {
     NodeOptions options;
-    options.version3 = true;
     options.engine = runtime == "docker";
     options.plugins = {"network: {use: overlay}",
                        "components: [{use: defaults}, {use: images, pull: never}]"};

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -83,7 +84,7 @@ class ContainersTest : public testing::Test {
     ExpectCtl(more);
   }
 
-  std::string other_plugins_ = "  components: [{use: defaults}, {use: images}]\n";
+  std::string other_plugins_;
   DockerEngine engine_;  // outlives the node, which ends its tasks
   TestNode node_;
 };
@@ -137,16 +138,29 @@ TEST_F(ContainersTest, AChangeOfExecutorKeepsTheDataAndRunsNoTaskTwice) {
   const std::string turns = node_.folder() / "turns";
   WriteText(turns, "");
   CreateService("web", "trap 'echo end >> /turns; exit' TERM; echo start >> /turns",
-                {"--restart-delay", "0s", "--mount", "type=bind,target=/turns,source=" + turns});
+                {"--restart-delay", "0s", "--label", "swarm.volumes=disposable", "--mount",
+                 "type=bind,target=/turns,source=" + turns});
   ASSERT_TRUE(Eventually([&] { return ReadText(turns) == "start\n"; }));
   ExpectCtl({"service", "update", "db", "--replicas", "0", "--wait"});
-  ExpectCtl({"volume", "export", "data", node_.folder() / "data.tar"});
+  // The image's VOLUME is data too.
+  Words volumes;
+  ASSERT_TRUE(Eventually([&] {
+    volumes.clear();
+    std::istringstream names(node_.Ctl({"volume", "ls", "--quiet", "--local"}).out);
+    for (std::string name; names >> name;) {
+      if (name == "data" || name.starts_with("db.")) volumes.push_back(name);
+    }
+    return volumes.size() == 2;
+  }));
+  for (const std::string& name : volumes)
+    ExpectCtl({"volume", "export", name, node_.folder() / name + ".tar"});
 
   ASSERT_TRUE(node_.Stop());
   ASSERT_NO_FATAL_FAILURE(Start());
   EXPECT_TRUE(Eventually([&] { return ReadText(turns) == "start\nend\nstart\n"; }))
       << ReadText(turns) << node_.log();
-  ExpectCtl({"volume", "import", "data", node_.folder() / "data.tar"});
+  for (const std::string& name : volumes)
+    ExpectCtl({"volume", "import", name, node_.folder() / name + ".tar"});
   ExpectCtl({"service", "update", "db", "--replicas", "1", "--wait"});
   EXPECT_TRUE(Eventually([&] {
     return ReadText(node_.state() + "/executor-oci/volumes/data/table") == "row\nrow\n";
@@ -160,8 +174,7 @@ TEST_F(ContainersTest, AContainerHasAClusterVolume) {
   const csi::StorageServer plugin(storage, "n1", node_.folder() / "csi.sock");
   const std::string plugins = "csi_plugins: {folders: " + node_.folder() / "csi.sock" + "}";
   other_plugins_ = "  agent: {use: agent, " + plugins +
-                   "}\n  components: [{use: defaults}, {use: images}, {use: volumes, " + plugins +
-                   "}]\n";
+                   "}\n  components: [{use: defaults}, {use: volumes, " + plugins + "}]\n";
   ASSERT_NO_FATAL_FAILURE(Start());
   ASSERT_NO_FATAL_FAILURE(LoadImage());
   ASSERT_NO_FATAL_FAILURE(ExpectCtl({"volume", "create", "data", "--driver", "folders"}));

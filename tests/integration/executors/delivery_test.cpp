@@ -95,7 +95,7 @@ class DeliveryTest : public ::testing::Test {
 TEST_F(DeliveryTest, AProcessHasThemAlone) {
   const TemporaryFolder folder;
   const std::string config = folder / "app.conf";
-  Create(config, {"--label", "swarm.executor=process"});
+  Create(config, {kAsProcess});
   EXPECT_TRUE(Eventually([&] { return Output() == Expected(config); })) << Output() << node_->log();
   // Its files are in its own view of the file system only.
   EXPECT_FALSE(std::filesystem::exists("/run/secrets/pw"));
@@ -186,16 +186,11 @@ TEST_F(DeliveryTest, ManagersLeaveNoCoreDump) {
                  << ReadText("/proc/sys/kernel/core_pattern");
   }
   const TemporaryFolder folder;
-  Process daemon({"sh", "-c",
-                  "cd " + folder.path() + " && ulimit -c unlimited && exec " + BuildDirectory() +
-                      "/bin/swarmd --state-dir state --listen-control-api " + folder.path() +
-                      "/sock --listen-remote-api 127.0.0.1:0"},
-                 folder / "log");
-  ASSERT_TRUE(Eventually([&] {
-    return ReadText(folder / "log").find("node is ready") != std::string::npos;
-  })) << ReadText(folder / "log");
-  daemon.Signal(SIGABRT);
-  EXPECT_EQ(daemon.Wait(), 128 + SIGABRT);
+  TestNode manager;
+  manager.RunThrough({"sh", "-c", R"(cd "$0" && ulimit -c unlimited && exec "$@")", folder.path()});
+  ASSERT_TRUE(manager.Start()) << manager.log();
+  manager.process().Signal(SIGABRT);
+  EXPECT_EQ(manager.process().Wait(), 128 + SIGABRT);
   for (const auto& entry : std::filesystem::directory_iterator(folder.path())) {
     EXPECT_FALSE(entry.path().filename().string().starts_with("core")) << entry.path();
   }

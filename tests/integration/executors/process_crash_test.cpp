@@ -44,12 +44,21 @@ TEST(ProcessCrashTest, KilledManagersKeepWhatTheyAcknowledgedAndWhatRuns) {
   reality.left = [&] { return processes.All(); };
   reality.wrong = [] { return ""; };
   reality.create = [&](const std::string& service, int replicas) {
-    return std::vector<std::string>{
-        "service",         "create", "--name",     service,
-        "--image",         "any",    "--replicas", std::to_string(replicas),
-        "--restart-delay", "100ms",  "--args",     "sleep," + processes.Mark(service)};
+    return std::vector<std::string>{"service",
+                                    "create",
+                                    kAsProcess,
+                                    "--name",
+                                    service,
+                                    "--image",
+                                    "any",
+                                    "--replicas",
+                                    std::to_string(replicas),
+                                    "--restart-delay",
+                                    "100ms",
+                                    "--args",
+                                    "sleep," + processes.Mark(service)};
   };
-  CrashLoop(manager, [&] { return manager.Start({"--executor", "process"}); }, reality).Run();
+  CrashLoop(manager, [&] { return manager.Start(); }, reality).Run();
 }
 
 }  // namespace

@@ -163,8 +163,8 @@ TEST_P(PythonTemplateTest, TasksOutliveTheProgramItsReplacementAndTheNode) {
   TestCluster cluster({.executor = Entry("python")});
   ASSERT_TRUE(cluster.StartNode("m"));
   TestNode& node = cluster["m"];
-  node.GoodCtl({"service", "create", "--name", "clock", "--replicas", "2", "--image", "none",
-                "--env", "SLOT={{.Task.Slot}}", "--args",
+  node.GoodCtl({"service", "create", "--name", "clock", "--label", "swarm.executor=python",
+                "--replicas", "2", "--image", "none", "--env", "SLOT={{.Task.Slot}}", "--args",
                 "sh,-c,echo slot $SLOT; exec sleep 3600"});
   ASSERT_TRUE(Eventually([&] { return RunningTasks(node, "clock") == 2; }, 60s));
   const auto tasks = TasksOf(node, "clock");
@@ -221,8 +221,9 @@ TEST_F(ExternalExecutorTest, ATaskWhoseProgramIsNoLongerConfiguredDoesNotRunTwic
   TestCluster cluster({.executor = Entry("python")});
   ASSERT_TRUE(cluster.StartNode("m"));
   TestNode& node = cluster["m"];
-  node.GoodCtl({"service", "create", "--name", "nap", "--image", "none", "--args", "sleep,3600",
-                "--restart-delay", "0s", "--update-monitor", "100ms"});
+  node.GoodCtl({"service", "create", "--name", "nap", "--label", "swarm.executor=python", "--image",
+                "none", "--args", "sleep,3600", "--restart-delay", "0s", "--update-monitor",
+                "100ms"});
   ASSERT_TRUE(Eventually([&] { return RunningTasks(node, "nap") == 1; }, 60s));
   const auto tasks = TasksOf(node, "nap");
   const int pid = std::stoi(TaskField(node, tasks.begin()->first, "Pid"));
@@ -240,7 +241,7 @@ TEST_F(ExternalExecutorTest, ATaskWhoseProgramIsNoLongerConfiguredDoesNotRunTwic
 
   ASSERT_GT(pid, 1);
   ASSERT_EQ(kill(pid, SIGKILL), 0);
-  node.GoodCtl({"service", "update", "--force", "nap", "--wait"});
+  node.GoodCtl({"service", "update", "--force", "nap", "--label-rm", "swarm.executor", "--wait"});
   EXPECT_EQ(TasksOf(node, "nap").size(), 2U);
 }
 

@@ -80,7 +80,7 @@ class ExternalStackTest : public testing::Test {
   }
 
   const TemporaryFolder folder_;
-  TestCluster cluster_{{.host = Host::kLan, .version3 = true}};
+  TestCluster cluster_{{.host = Host::kLan}};
 };
 
 TEST_F(ExternalStackTest, ServicesFindEachOtherAndAnUpdateLosesNoRequest) {

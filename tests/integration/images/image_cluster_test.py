@@ -96,16 +96,25 @@ def until(condition, what, limit=60):
 
 
 class Node:
-    def __init__(self, folder, name, number, *flags):
+    """The nodes share a host, so they have no overlay networks, and their web views have free ports."""
+
+    def __init__(self, folder, name, number, architecture, *flags):
         self.name, self.address, self.log = name, f"127.0.0.{number}:4242", folder / f"{name}.log"
         self.socket, self.state = folder / f"{name}.sock", folder / name
+        self.config = folder / f"{name}.yaml"
+        images = {"use": "images", **({"platform": f"linux/{architecture}"} if architecture else {})}
+        self.config.write_text(json.dumps({"version": 3, "plugins": {
+            "network": {"use": "none"},
+            "control": [{"use": "defaults"}, {"use": "webview", "listen": "127.0.0.1:0"}],
+            "components": [{"use": "defaults"}, images]}}))
         self.start(*flags)
 
     def start(self, *flags):
         with open(self.log, "w") as log:
             self.process = subprocess.Popen(
-                [BIN / "swarmd", "-d", self.state, "--hostname", self.name, "--executor", "oci",
-                 "--listen-remote-api", self.address, "--listen-control-api", self.socket, *flags],
+                [BIN / "swarmd", "-c", self.config, "-d", self.state, "--hostname", self.name,
+                 "--executor", "oci", "--listen-remote-api", self.address,
+                 "--listen-control-api", self.socket, *flags],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def await_ready(self):
@@ -152,12 +161,9 @@ class ImageClusterTest(unittest.TestCase):
             tokens = self.first.json("cluster", "inspect", "default")["root_ca"]["join_tokens"]
             flags = ["--join-addr", self.first.address,
                      "--join-token", tokens["manager" if name.startswith("m") else "worker"]]
-        if architecture:
-            config = self.folder / f"{name}.yaml"
-            config.write_text(json.dumps({"plugins": {"components": [
-                {"use": "defaults"}, {"use": "images", "platform": f"linux/{architecture}"}]}}))
-            flags += ["-c", config]
-        self.nodes.append(Node(self.folder, name, len(self.nodes) + 1, *flags))
+        self.nodes.append(Node(self.folder, name, len(self.nodes) + 1, architecture, *flags))
+        if not flags:
+            self.nodes[-1].ctl("init")
         self.nodes[-1].await_ready()
         return self.nodes[-1]
 
@@ -274,10 +280,9 @@ class ImageClusterTest(unittest.TestCase):
                          [{"Untagged": name}, {"Deleted": new.id}])
         manager.tag("app:1", name)
         refused("docker rmi --force", manager.pull, name)
-        self.assertIn("Descriptor", manager.inspect_distribution(name))
-        self.first.ctl("cluster", "update", "default", "--defaults", "3")
         refused("was loaded", manager.inspect_distribution, name)
         manager.remove_image(name, force=True)
+        self.assertIn("Descriptor", manager.inspect_distribution(name))
         self.assertIn("Downloaded newer", manager.pull(name))
 
         self.first.stop()

@@ -10,10 +10,10 @@ foreach(suite status_machines_test kept_output_test kept_docker_output_test last
 endforeach()
 
 # Each kind of problem is caused, and ended with the command that `status` gives.
-foreach(part Network Traffic Worker Addresses Managers Machine Services Moves Domains Backups Dates)
+foreach(part Network Traffic Worker Addresses Managers Engine Machine Services Moves Domains Backups Dates)
   string(TOLOWER ${part} name)
   set(script service_problems_test.py)
-  if(part MATCHES "Network|Traffic|Worker|Addresses|Managers|Machine")
+  if(part MATCHES "Network|Traffic|Worker|Addresses|Managers|Engine|Machine")
     set(script machine_problems_test.py)
   endif()
   swarm_add_namespace_test(problems_of_${name}_test ${script} faults ${part}Test)

@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """The problems of networks, nodes and managers. problem_kinds_test.py sees that no kind is left out."""
+import json
 import os
 import re
 import shutil
 import signal
 import subprocess
+import sys
 import time
 from pathlib import Path
 
@@ -184,18 +186,12 @@ class ManagersTest(ProblemRig):
         self.assertLess(len(problem["text"].splitlines()), 6)
         self.cure("node/down", "n[23] is down")
 
-    def run_an_old_release(self):
-        labels = {"swarm.domain": "shop.test:80", "swarm.domain.allow": "10.0.0.0/8"}
-        self.deploy("shop", {"web": service(SERVE, deploy={"labels": labels})}, "--wait")
-        version = re.search(rb"\d+\.\d+\.\d+", subprocess.check_output([BIN / "swarmd", "--version"]))[0]
-        agent = (BIN.parent / "plugins/libswarm_agent.so").read_bytes()
-        Path("libswarm_agent.so").write_bytes(agent.replace(version + b"\0", b"0.3.0\0"))
-        self.configure(3, {"path": [str(self.home)]})
-        self.await_problem("cluster/differ", "n3")
-        self.cure("gateway/rules", "n3 has release 0.3", "0.3.0",
-                  fix=lambda: self.ctl("node", "demote", "n3"))
-        self.ctl("node", "promote", "n3")
-        self.cure("cluster/differ", "n3", "0.3.0", fix=lambda: self.configure(3, {}))
+    def change_the_plugins(self):
+        self.configure(3, {"components": [{"use": "defaults"}, {"use": "admission-policy"}]})
+        self.cure("cluster/differ", "admission-policy.*n3", "n3", fix=lambda: self.configure(3, {}))
+        complete = Path("n3.yaml").read_text()
+        self.configure(3, {"components": [{"use": "orchestrator"}]})
+        self.cure("node/no-local-volumes", "n3", before=lambda: Path("n3.yaml").write_text(complete))
 
     def lose_a_manager(self):
         self.cut_power(3)
@@ -205,10 +201,38 @@ class ManagersTest(ProblemRig):
     def test(self):
         self.make_cluster(3)
         for step in (self.close_a_port, self.freeze_the_manager, self.lose_the_majority,
-                     self.run_an_old_release, self.lose_a_manager):
+                     self.change_the_plugins, self.lose_a_manager):
             self.await_no_problems()
             step()
         self.await_no_problems()
+
+
+class EngineTest(ProblemRig):
+    def engine_leads(self) -> bool:
+        """A manager hands over when it stops, and does not take the leadership back in safe mode."""
+        self.nodes[1].terminate()
+        self.nodes[1].wait()
+        self.start_node(1)
+        nodes = json.loads(until(lambda: self.attempt("node", "ls", "--format", "json").stdout))
+        return any(node["manager_status"].get("leader") and node["description"]["hostname"] != "n1"
+                   for node in nodes)
+
+    def test(self) -> None:
+        self.make_cluster(1)
+        self.add_host(2)
+        self.kill_node(2)
+        self.start(2, "engine", "dockerd", "-H", "unix:///run/engine.sock", "--data-root",
+                   self.home / "engine", "--iptables=false", "--bridge=none",
+                   "--cgroup-parent", f"/{self.home.name}-2")
+        docker = ["docker", "-H", "unix:///run/engine.sock"]
+        until(lambda: subprocess.run([*docker, "version"], capture_output=True).returncode == 0)
+        token = self.ctl("node", "join-command", "manager", "--quiet").strip()
+        subprocess.run([*docker, "swarm", "join", "--token", token, "10.77.0.1:4242"], check=True)
+        until(lambda: self.attempt("node", "ls").stdout.count(b" REACHABLE") == 2)
+
+        OPTIONS.write_text("SWARMD_OPTIONS=--safe-mode\n")
+        until(self.engine_leads)
+        self.cure("cluster/docker-engine", "is a Docker Engine", before=OPTIONS.unlink)
 
 
 class MachineTest(ProblemRig):
@@ -289,4 +313,4 @@ class MachineTest(ProblemRig):
 
 
 if __name__ == "__main__":
-    main("crun", "haproxy", "busybox", "curl", "nft", "ss")
+    main("crun", "haproxy", "busybox", "curl", "nft", "ss", *["dockerd"] * ("EngineTest" in sys.argv))

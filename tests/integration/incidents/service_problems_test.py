@@ -74,20 +74,17 @@ class ServicesTest(ProblemRig):
 
 
 class MovesTest(ProblemRig):
-    def start_node(self, number, *flags):
-        """Only with earlier defaults does a task leave its data behind."""
-        settings = Path(f"n{number}.yaml")
-        settings.write_text(settings.read_text().replace("version: 3", "version: 2"))
-        super().start_node(number, *flags)
-
     def test(self):
         self.make_cluster(1)
         self.deploy("db", {"db": service("echo row >> /data/rows; " + SERVE, volumes=["data:/data"])},
                     "--wait")
-        self.add_worker(2)
-        self.ctl("node", "drain", "n1", "--force")
+        self.ctl("volume", "ls")
+        # Without its record, the node takes the folder for a new volume of that name.
+        self.kill_node(1)
+        Path("n1/executor-oci/volume-records/db_data.pb").unlink()
+        self.start_node(1)
         self.cure("volume/left-behind", "db_db runs without its former data", "db_data",
-                  fix=lambda: self.ctl("volume", "forget", "db_data", "--node", "n1"))
+                  fix=lambda: self.ctl("service", "update", "--force", "db_db"))
 
 
 class DomainsTest(ProblemRig):

@@ -14,6 +14,10 @@ swarm_with_mixed_engines(allocation_interop_test)
 swarm_add_test(mixed_managers_test LABEL interop WAITS TIMEOUT 1800 SOURCES mixed_managers_test.cpp
   LINK swarm_test_cluster)
 swarm_with_mixed_engines(mixed_managers_test)
+swarm_add_test(engine_leadership_test LABEL interop WAITS TIMEOUT 1800 SOURCES engine_leadership_test.cpp
+  LINK swarm_test_cluster)
+swarm_with_mixed_engines(engine_leadership_test)
+swarm_slow_cases(engine_leadership_test EXCEPT *TwoKills *TakesOver*)
 swarm_add_test(mixed_services_test LABEL interop WAITS TIMEOUT 900 SOURCES mixed_services_test.cpp
   LINK swarm_test_cluster)
 swarm_with_mixed_engines(mixed_services_test)
@@ -25,3 +29,5 @@ target_link_libraries(swarm_raft_folder PUBLIC swarm_test_support
   PRIVATE swarm_base swarm_consensus swarm_pki swarm_core_internal swarm_warnings)
 swarm_add_test(takeover_test LABEL interop WAITS TIMEOUT 900 SOURCES takeover_test.cpp
   LINK swarm_test_cluster swarm_raft_folder swarm::api)
+swarm_slow_cases(mixed_managers_test EXCEPT *.AnEngineJoinsASingleManagerWhoseLogIsCompacted)
+swarm_slow_cases(mixed_replacement_test)

@@ -149,9 +149,13 @@ TEST_F(EngineJoinTest, ServesDrainsLeavesAndJoinsAgain) {
   EXPECT_TRUE(Runs("web", 2)) << manager_->Ctl({"task", "ls"}).out;
   EXPECT_EQ(Info("{{.Swarm.NodeID}}"), id);
 
+  ASSERT_TRUE(Runs("everywhere", 1)) << manager_->Ctl({"task", "ls"}).out;
+  const auto undrained = Containers("web");
   ASSERT_EQ(manager_->Ctl({"node", "drain", id}).code, 0);
-  EXPECT_TRUE(Runs("web", 0)) << manager_->Ctl({"task", "ls"}).out;
+  EXPECT_TRUE(Runs("everywhere", 0)) << manager_->Ctl({"task", "ls"}).out;
+  EXPECT_EQ(Containers("web"), undrained) << "their replacements have no node";
   ASSERT_EQ(manager_->Ctl({"node", "activate", id}).code, 0);
+  EXPECT_TRUE(Runs("everywhere", 1)) << manager_->Ctl({"task", "ls"}).out;
   EXPECT_TRUE(Runs("web", 2)) << manager_->Ctl({"task", "ls"}).out;
 
   ASSERT_EQ(engine_->Docker({"swarm", "leave"}).code, 0);
@@ -206,7 +210,7 @@ TEST_F(EngineJoinTest, ANewRootForEverybodyWhileTheyWork) {
   Create("web", id, {"--replicas", "2", "--args", "serve"});
   const Finished created =
       manager_->Ctl({"service", "create", "--name", "job", "--image", "none", "--constraint",
-                     "node.hostname==w1", "--args", "sleep,100000"});
+                     "node.hostname==w1", kAsProcess, "--args", "sleep,100000"});
   ASSERT_EQ(created.code, 0) << created.err;
   ASSERT_TRUE(Runs("web", 2)) << engine_->log();
   ASSERT_TRUE(Eventually([&] { return RunningOn(*manager_, "w1") == 1; })) << worker.log();

@@ -76,7 +76,12 @@ class TakeoverTest : public ::testing::Test {
   }
   // What nobody but a user may change: everything but what managers and agents keep up to date.
   static json Lasting(const std::string& kind, json object) {
-    if (kind == "node") return {{"id", object["id"]}, {"spec", object["spec"]}};
+    if (kind == "node") {
+      // An engine shows empty annotations for a node that a leader of ours has stored without any.
+      object["spec"].emplace("annotations",
+                             json::parse(R"({"indices": [], "labels": {}, "name": ""})"));
+      return {{"id", object["id"]}, {"spec", object["spec"]}};
+    }
     if (kind != "task") return object;
     return {{"id", object["id"]},
             {"spec", object["spec"]},
@@ -199,13 +204,15 @@ TEST_F(TakeoverTest, InPlaceAsTheSameNodeAndBack) {
 // The engine's manager was one of three, the others are lost for good.
 TEST_F(TakeoverTest, ForceNewClusterFromAnEnginesFolder) {
   ASSERT_TRUE(engine_->CreateCluster()) << engine_->log();
+  Fill();
   const std::string token = JoinToken(*engine_, "manager");
   std::vector<TestNode*> lost;
   for (int i = 1; i <= 2; ++i) {
     lost.push_back(&cluster_.AddNodeWith(BesideEngines("lost" + std::to_string(i))));
     ASSERT_TRUE(lost.back()->Join(engine_->address(), token)) << lost.back()->log();
   }
-  Fill();
+  ASSERT_TRUE(Eventually([&] { return cluster_.Leader() != engine_; }, kElection));
+  ASSERT_TRUE(cluster_.AwaitManagers(3));
   const auto before = Everything(*engine_);
   for (TestNode* member : lost) member->Kill();
   engine_->Stop();

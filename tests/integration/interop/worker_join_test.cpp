@@ -119,7 +119,7 @@ TEST_F(DockerSwarmTest, OurWorkerRunsItsServices) {
   EXPECT_TRUE(Runs("web", 2)) << States("web") << worker_->log();
   EXPECT_EQ(Containers("web").size(), 2U);
 
-  Create("plain", id, {"--label", "swarm.executor=process", "busybox:latest", "sleep", "100000"});
+  Create("plain", id, {kAsProcess, "busybox:latest", "sleep", "100000"});
   EXPECT_TRUE(Runs("plain", 1)) << States("plain") << worker_->log();
   EXPECT_TRUE(Containers("plain").empty());
 
@@ -137,9 +137,8 @@ TEST_F(DockerSwarmTest, OurWorkerRunsItsServices) {
   EXPECT_EQ(host_->Docker({"exec", *told.begin(), "cat", "/etc/c1"}).out, "knob=1");
   // A process has them in its own view of the file system, and tells.
   Create("heard", id,
-         {"--label", "swarm.executor=process", "--secret", "s1", "--config",
-          "source=c1,target=/etc/c1", "busybox:latest", "sh", "-c",
-          "cat /run/secrets/s1 /etc/c1 > " + folder / "heard" + "; sleep 100000"});
+         {kAsProcess, "--secret", "s1", "--config", "source=c1,target=/etc/c1", "busybox:latest",
+          "sh", "-c", "cat /run/secrets/s1 /etc/c1 > " + folder / "heard" + "; sleep 100000"});
   EXPECT_TRUE(Eventually([&] { return ReadText(folder / "heard") == "hushknob=1"; }))
       << States("heard") << worker_->log();
   EXPECT_EQ(worker_->log().find("hush"), std::string::npos);
@@ -190,7 +189,7 @@ TEST_F(TwoSwarmdTest, OneWorksForTheOther) {
   EXPECT_TRUE(NodeIs(manager_, "w1", "READY")) << worker_.log();
   ASSERT_EQ(manager_
                 .Ctl({"service", "create", "--name", "job", "--image", "none", "--replicas", "3",
-                      "--constraint", "node.role==worker", "--args", "sleep,100000"})
+                      "--constraint", "node.role==worker", kAsProcess, "--args", "sleep,100000"})
                 .code,
             0);
   EXPECT_TRUE(Eventually([&] { return RunningOn(manager_, "w1") == 3; })) << worker_.log();
@@ -219,7 +218,7 @@ TEST_F(TwoSwarmdTest, ARemovedWorkerEndsItsTasks) {
   const TemporaryFolder folder;
   ASSERT_EQ(manager_
                 .Ctl({"service", "create", "--name", "job", "--image", "none", "--constraint",
-                      "node.role==worker", "--args",
+                      "node.role==worker", kAsProcess, "--args",
                       "sh,-c,echo $$ > " + folder / "pid" + "; exec sleep 100000"})
                 .code,
             0);

@@ -1,6 +1,5 @@
-// Tests what applications that were written for Compose expect of networks, in a cluster with
-// defaults 3. The tasks run `probe_`, a test server that answers with $NODE and the client's
-// address.
+// Tests what applications that were written for Compose expect of networks. The tasks run `probe_`,
+// a test server that answers with $NODE and the client's address.
 #include <gmock/gmock.h>
 
 #include <string>
@@ -15,8 +14,6 @@ class ComposeNetworksTest : public LanTest {
   void SetUp() override {
     LanTest::SetUp();
     if (IsSkipped()) return;
-    cluster_.defaults().version3 = true;
-    cluster_.defaults().executor = "{use: process}";
     cluster_.defaults().plugins = {"network: {use: overlay, repair_interval: 1s}"};
     ASSERT_TRUE(cluster_.StartNode("n0"));
     // An internal network asks no other DNS server for unknown names.
@@ -24,9 +21,9 @@ class ComposeNetworksTest : public LanTest {
     Node(0).GoodCtl({"network", "create", "--name", "front"});
   }
   void Create(const std::string& name, const Words& more, const std::string& args = "serve") {
-    Node(0).GoodCtl(Words{"service", "create", "--name", name, "--image", "none", "--label",
-                          "swarm.executor=process", "--env", "NODE={{.Service.Name}}{{.Task.Slot}}",
-                          "--args", probe_ + "," + args} +
+    Node(0).GoodCtl(Words{"service", "create", "--name", name, "--image", "none", kAsProcess,
+                          "--env", "NODE={{.Service.Name}}{{.Task.Slot}}", "--args",
+                          probe_ + "," + args} +
                     more);
   }
   // Creates a service of a Compose project, whose server listens on its hostname.

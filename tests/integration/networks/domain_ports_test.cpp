@@ -21,16 +21,15 @@ class DomainPortsTest : public LanTest {
   void SetUp() override {
     LanTest::SetUp();
     if (IsSkipped()) return;
-    cluster_.defaults().plugins = {"network: {use: overlay}"};
     for (const char* name : {"one", "two"}) {
       ASSERT_TRUE(cluster_.Enter(cluster_.AddNode(name), "worker"));
     }
     ASSERT_TRUE(NodeIs(Node(0), "two", "READY"));
     Node(0).GoodCtl({"network", "create", "--name", "back"});
     for (const auto& [name, node] : {std::pair("web", "one"), std::pair("other", "two")}) {
-      Node(0).GoodCtl({"service", "create", "--name", name, "--image", "none", "--network", "back",
-                       "--constraint", std::string("node.hostname==") + node, "--env",
-                       "NODE={{.Task.ID}}", "--args", probe_ + ",serve"});
+      Node(0).GoodCtl({"service", "create", kAsProcess, "--name", name, "--image", "none",
+                       "--network", "back", "--constraint", std::string("node.hostname==") + node,
+                       "--env", "NODE={{.Task.ID}}", "--args", probe_ + ",serve"});
     }
     ASSERT_TRUE(Eventually([&] { return Node(0).TasksIn("RUNNING") == 2; }, 90s));
   }

@@ -22,7 +22,7 @@ class EngineNetworksTest : public ::testing::Test {
          .engine = true,
          .executor = R"({use: docker, default: true, pull: never, engine: "$ENGINE", )"
                      R"(payload_dir: "$PAYLOAD"})",
-         .plugins = {"network: {use: overlay}", "control: [{use: controlapi}, {use: dockerapi}]"}});
+         .plugins = {"network: {use: overlay}"}});
     engine_ = &node_->engine();
     ASSERT_TRUE(node_->Start());
   }

@@ -77,8 +77,8 @@ class FirewallsTest : public ::testing::Test {
                                       BuildDirectory() +
                                       "/plugins]\n  network: {use: overlay, repair_interval: 1h}\n"
                                       "  agent: {use: agent, describe_interval: 500ms}\n"));
-    const Finished created = node_.Ctl({"service", "create", "--name", "web", "--image", "none",
-                                        "--env", "NODE=task", "--args", probe_ + ",serve",
+    const Finished created = node_.Ctl({"service", "create", kAsProcess, "--name", "web", "--image",
+                                        "none", "--env", "NODE=task", "--args", probe_ + ",serve",
                                         "--publish", "8080:80", "--publish", "8080:80/udp"});
     ASSERT_EQ(created.code, 0) << created.err;
     ASSERT_TRUE(Eventually([this] { return node_.TasksIn("RUNNING") == 1; }, 60s));

@@ -34,9 +34,10 @@ class AddressesTest : public LanTest {
   // Starts one task of "web" on the network "back", which is 10.0.1.0/24.
   void StartWeb(const std::string& node) {
     Node(0).GoodCtl({"network", "create", "--name", "back", "--subnet", "10.0.1.0/24"});
-    Node(0).GoodCtl({"service", "create", "--name", "web", "--image", "none", "--network", "back",
-                     "--constraint", "node.hostname==" + node, "--env", "NODE=web", "--args",
-                     probe_ + ",serve", "--publish", "8080:80", "--publish", "8080:80/udp"});
+    Node(0).GoodCtl({"service", "create", kAsProcess, "--name", "web", "--image", "none",
+                     "--network", "back", "--constraint", "node.hostname==" + node, "--env",
+                     "NODE=web", "--args", probe_ + ",serve", "--publish", "8080:80", "--publish",
+                     "8080:80/udp"});
     ASSERT_TRUE(Eventually([this] { return Node(0).TasksIn("RUNNING") == 1; }, 90s));
   }
   // Returns the task's answers by UDP and TCP to a client with this address.
@@ -102,7 +103,6 @@ TEST_F(AddressesTest, ClientsInAnySubnetReachPublishedPorts) {
 TEST_F(AddressesTest, AManagerWaitsForTheInterfaceThatItWasRestrictedTo) {
   const std::string vpn = "ip link add wg0 up type bridge; ip address add 10.80.0.1/24 dev wg0";
   Shell(0, vpn);
-  cluster_.defaults().version3 = true;
   TestNode& node = cluster_.AddNode("one");
   ASSERT_TRUE(node.Launch());
   node.GoodCtl({"init", "--listen-addr", "wg0", "--advertise-addr", "wg0"});

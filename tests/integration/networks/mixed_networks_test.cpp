@@ -70,10 +70,17 @@ class MixedNetworksTest : public ::testing::Test {
   static std::string ConstraintFor(int node) {
     return "engine.labels.number==" + std::to_string(node);
   }
+  static std::string ExecutorLabelFor(int node) {
+    return node < kOurs ? "swarm.executor=process" : "swarm.executor=docker";
+  }
+
   // Starts a task that answers with the service's name on port 80.
   void Serve(const std::string& name, int node, const Words& more) {
-    Words arguments = {"service",       "create", "--detach",     "--no-resolve-image",
-                       "--name",        name,     "--constraint", ConstraintFor(node),
+    Words arguments = {"service",       "create",
+                       "--detach",      "--no-resolve-image",
+                       "--name",        name,
+                       "--constraint",  ConstraintFor(node),
+                       "--label",       ExecutorLabelFor(node),
                        "--stop-signal", "SIGKILL"};
     arguments.insert(arguments.end(), more.begin(), more.end());
     arguments.insert(arguments.end(),
@@ -170,7 +177,7 @@ TEST_F(MixedNetworksTest, AllReachEachOtherAndAServiceThatMoves) {
   ExpectAllReach("moving", "moving");
   for (const int to : {0, 3, 1}) {
     Docker({"service", "update", "--detach", "--constraint-rm", ConstraintFor(from),
-            "--constraint-add", ConstraintFor(to), "--args",
+            "--constraint-add", ConstraintFor(to), "--label-add", ExecutorLabelFor(to), "--args",
             "busybox nc -ll -p 80 -e echo " + ConstraintFor(to), "moving"});
     ExpectAllReach("moving", ConstraintFor(to));
     from = to;

@@ -57,9 +57,9 @@ class NetworksTest : public LanTest {
     }
     ASSERT_TRUE(NodeIs(Node(0), "two", "READY"));
     Node(0).GoodCtl(Words{"network", "create", "--name", "back"} + network_flags);
-    Node(0).GoodCtl(Words{"service", "create", "--name", "web", "--image", "none", "--mode",
-                          "global", "--network", "back", "--env", "NODE={{.Node.Hostname}}",
-                          "--args", probe_ + ",serve"} +
+    Node(0).GoodCtl(Words{"service", "create", kAsProcess, "--name", "web", "--image", "none",
+                          "--mode", "global", "--network", "back", "--env",
+                          "NODE={{.Node.Hostname}}", "--args", probe_ + ",serve"} +
                     service_flags);
     ASSERT_TRUE(Eventually([&] { return Node(0).TasksIn("RUNNING") == tasks; }, 90s));
   }
@@ -156,10 +156,10 @@ TEST_F(NetworksTest, EverythingWorksWithIpv6) {
   EXPECT_TRUE(AnswersMatch(InTask(1), {"tcp6", Ip6(kClient), "80"}, "outside " + Ip6(1) + "\n"));
   EXPECT_EQ(Shell(On(0), "sysctl -n net.ipv6.conf.eth0.accept_ra"), "2\n");
 
-  Node(0).GoodCtl({"service", "create", "--name", "single", "--image", "none", "--network", "back",
-                   "--env", "NODE=single", "--constraint", "node.hostname==one", "--ports",
-                   "a:80:9090", "--label", "swarm.publish-address=" + Ip6(0), "--args",
-                   probe_ + ",serve"});
+  Node(0).GoodCtl({"service", "create", kAsProcess, "--name", "single", "--image", "none",
+                   "--network", "back", "--env", "NODE=single", "--constraint",
+                   "node.hostname==one", "--ports", "a:80:9090", "--label",
+                   "swarm.publish-address=" + Ip6(0), "--args", probe_ + ",serve"});
   EXPECT_TRUE(AnswersMatch(On(kClient), {"tcp6", Ip6(0), "9090"}, "single " + Ip6(kClient) + "\n"));
   EXPECT_EQ(Ask(On(kClient), {"tcp4", Ip(0), "9090"}), "error: Connection refused\n");
 }
@@ -282,9 +282,9 @@ TEST_F(NetworksTest, ThousandsOfPortsLeadToAnotherNode) {
   }
   cluster_.defaults().prefix = {"prlimit", "--nofile=4096"};
   ASSERT_NO_FATAL_FAILURE(StartCluster({}));
-  Node(0).GoodCtl(
-      Words{"service", "create", "--name", "many", "--image", "none", "--args", probe_ + ",serve"} +
-      service);
+  Node(0).GoodCtl(Words{"service", "create", kAsProcess, "--name", "many", "--image", "none",
+                        "--args", probe_ + ",serve"} +
+                  service);
   // So many ports take seconds of CPU time, which become minutes when other suites run too.
   EXPECT_TRUE(Eventually(
       [&] { return Ask(On(kClient), {"tcp4", Ip(0), "23999"}).starts_with("many "); }, 240s));

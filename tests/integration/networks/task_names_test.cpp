@@ -23,7 +23,6 @@ class TaskNamesTest : public LanTest {
     LanTest::SetUp();
     if (IsSkipped()) return;
     WriteText(folder_ / "resolv.conf", "nameserver 127.0.0.53\n");
-    cluster_.defaults().plugins = {"network: {use: overlay}"};
     cluster_.defaults().prefix = {"unshare",
                                   "--mount",
                                   "sh",
@@ -55,8 +54,9 @@ class TaskNamesTest : public LanTest {
   }
   void Create(const std::string& name, int node, const Words& more) {
     const int before = Node(0).TasksIn("RUNNING");
-    Node(0).GoodCtl(Words{"service", "create", "--name", name, "--image", "none", "--network",
-                          "back", "--constraint", "node.hostname==n" + std::to_string(node)} +
+    Node(0).GoodCtl(Words{"service", "create", kAsProcess, "--name", name, "--image", "none",
+                          "--network", "back", "--constraint",
+                          "node.hostname==n" + std::to_string(node)} +
                     more);
     ASSERT_TRUE(Eventually([&] { return Node(0).TasksIn("RUNNING") > before; }, 60s));
   }

@@ -20,8 +20,8 @@ class TwoNodesTest : public LanTest {
     ASSERT_TRUE(NodeIs(Node(0), "n1", "READY"));
     for (const Words& command :
          {Words{"network", "create", "--name", "back"} + network_flags,
-          Words{"service", "create", "--name", "web", "--image", "none", "--mode", "global",
-                "--network", "back", "--env", "NODE={{.Node.Hostname}}", "--args",
+          Words{"service", "create", kAsProcess, "--name", "web", "--image", "none", "--mode",
+                "global", "--network", "back", "--env", "NODE={{.Node.Hostname}}", "--args",
                 probe_ + ",serve", "--publish", "8080:80", "--publish", "8080:80/udp"}}) {
       const Finished done = Node(0).Ctl(command);
       ASSERT_EQ(done.code, 0) << done.err;

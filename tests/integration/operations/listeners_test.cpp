@@ -136,8 +136,8 @@ TEST_F(ListenersTest, TheNodeRaisesItsLimitAndTasksKeepTheOriginalOne) {
   EXPECT_EQ(own.rlim_cur, 512U);
   WriteText(File("task"),
             "echo $(ulimit -Sn) $(ulimit -Hn) > " + File("limits") + "; exec sleep 600\n");
-  const Finished created = manager_.Ctl(
-      {"service", "create", "--name", "limits", "--image", "any", "--args", "sh," + File("task")});
+  const Finished created = manager_.Ctl({"service", "create", kAsProcess, "--name", "limits",
+                                         "--image", "any", "--args", "sh," + File("task")});
   ASSERT_EQ(created.code, 0) << created.err;
   EXPECT_TRUE(Eventually([this] { return ReadText(File("limits")) == "256 512\n"; }))
       << ReadText(File("limits")) << manager_.log();

@@ -127,9 +127,10 @@ TEST_F(MonitoringTest, ACrashLoopShowsInTheMetricsOfTheAlertRules) {
                               "200ms, named_metrics: 5}]}\n"))
       << manager.log();
   const std::string address = AddressOf(manager, "listen.metrics");
-  manager.GoodCtl({"service", "create", "--name", "crash", "--image", "a", "--args", "false",
-                   "--restart-delay", "100ms", "--restart-max-attempts", "3"});
-  manager.GoodCtl({"service", "create", "--name", "web", "--image", "a", "--args", "sleep,3600"});
+  manager.GoodCtl({"service", "create", kAsProcess, "--name", "crash", "--image", "a", "--args",
+                   "false", "--restart-delay", "100ms", "--restart-max-attempts", "3"});
+  manager.GoodCtl(
+      {"service", "create", kAsProcess, "--name", "web", "--image", "a", "--args", "sleep,3600"});
   std::string text;
   const auto expected = testing::AllOf(HasSubstr("swarm_services_failing 1\n"),
                                        HasSubstr("swarm_services_lacking_tasks 1\n"),
@@ -169,7 +170,8 @@ TEST_F(MonitoringTest, AFullDiskIsShownAndKeepsTasksAwayUntilThereIsRoom) {
   EXPECT_TRUE(shows({"node", "ls", "--format", "{{.DiskFree}} {{.Error}}"}, "0 B disk-full: "));
   EXPECT_THAT(Get(AddressOf(manager, "listen.metrics"), "/metrics").body,
               HasSubstr("swarm_node_condition{condition=\"disk-full\"} 1\n"));
-  manager.GoodCtl({"service", "create", "--name", "web", "--image", "a", "--args", "sleep,3600"});
+  manager.GoodCtl(
+      {"service", "create", kAsProcess, "--name", "web", "--image", "a", "--args", "sleep,3600"});
   EXPECT_TRUE(shows({"service", "ps", "web", "--format", "json"}, disk + " is full"));
   std::filesystem::remove(disk + "/filler");
   EXPECT_TRUE(shows({"service", "ls"}, "1/1"));
@@ -187,25 +189,17 @@ TEST_F(MonitoringTest, ReadyzShowsWhetherAWorkerHasASession) {
   std::smatch token;
   ASSERT_TRUE(std::regex_search(cluster.out, token, std::regex("Worker: *(SWMTKN-[-0-9a-z]+)")))
       << cluster.out;
-  const TemporaryFolder folder;
-  WriteText(folder / "worker.yaml", kConfig);
-  Process worker(
-      {BuildDirectory() + "/bin/swarmd", "--config", folder / "worker.yaml", "--state-dir",
-       folder / "state", "--listen-control-api", folder / "s.sock", "--listen-remote-api",
-       "127.0.0.1:0", "--join-addr", remote[1].str(), "--join-token", token[1].str()},
-      folder / "log");
-  std::string address;
-  ASSERT_TRUE(Eventually([&] {
-    address = AddressOf(ReadText(folder / "log"), "listen.metrics");
-    return !address.empty() && Get(address, "/readyz").status == 200;
-  })) << ReadText(folder / "log");
+  TestNode worker;
+  worker.Configure(kConfig);
+  ASSERT_TRUE(worker.Join(remote[1].str(), token[1].str())) << worker.log();
+  const std::string address = AddressOf(worker, "listen.metrics");
+  ASSERT_TRUE(Eventually([&] { return Get(address, "/readyz").status == 200; })) << worker.log();
   EXPECT_THAT(Get(address, "/metrics").body, HasSubstr("swarm_node_session 1\n"));
   manager.process().Signal(SIGTERM);
   EXPECT_TRUE(Eventually([&] { return Get(address, "/readyz").status == 503; }));
   EXPECT_THAT(Get(address, "/readyz").body, HasSubstr("no session with a manager"));
   EXPECT_EQ(Get(address, "/healthz").status, 200);
-  worker.Signal(SIGTERM);
-  EXPECT_EQ(worker.Wait(), 0);
+  EXPECT_TRUE(worker.Stop());
 }
 
 TEST_F(MonitoringTest, DebugPagesListLoopsAndChangeLogLevels) {

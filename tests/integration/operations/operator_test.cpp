@@ -13,26 +13,20 @@ namespace {
 
 TEST(OperatorTest, ADiskThatFailsEndsTheManagerWithACodeOfItsOwn) {
   const TemporaryFolder folder;
-  const std::string socket = folder / "swarmd.sock";
-  const std::string log = folder / "swarmd.log";
-  Process swarmd({BuildDirectory() + "/bin/swarmd", "--state-dir", folder / "state",
-                  "--listen-control-api", socket, "--listen-remote-api", "127.0.0.1:0"},
-                 log,
-                 {{"LD_PRELOAD", BuildDirectory() + "/tests/libfailing_sync.so"},
-                  {"SWARM_TEST_FAIL_SYNC", folder / "disk-failed"}});
-  ASSERT_TRUE(Eventually([&] { return ReadText(log).find("node is ready") != std::string::npos; }))
-      << ReadText(log);
+  TestNode manager;
+  manager.RunThrough({"env", "LD_PRELOAD=" + BuildDirectory() + "/tests/libfailing_sync.so",
+                      "SWARM_TEST_FAIL_SYNC=" + folder / "disk-failed"});
+  ASSERT_TRUE(manager.Start()) << manager.log();
   const auto create = [&](const std::string& name) {
-    return Execute({BuildDirectory() + "/bin/swarmctl", "--socket", socket, "service", "create",
-                    "--name", name, "--image", "any", "--replicas", "0"});
+    return manager.Ctl({"service", "create", "--name", name, "--image", "any", "--replicas", "0"});
   };
   ASSERT_EQ(create("before").code, 0);
   WriteText(folder / "disk-failed", "");
   EXPECT_NE(create("after").code, 0);
-  EXPECT_EQ(swarmd.Wait(), 3) << ReadText(log);
-  const std::string said = ReadText(log);
+  EXPECT_EQ(manager.process().Wait(), 3) << manager.log();
+  const std::string said = manager.log();
   EXPECT_NE(said.find("Error: "), std::string::npos) << said;
-  EXPECT_NE(said.find(folder / "state/raft"), std::string::npos) << said;
+  EXPECT_NE(said.find(manager.state() + "/raft"), std::string::npos) << said;
   EXPECT_NE(said.find("check the disk"), std::string::npos) << said;
 }
 

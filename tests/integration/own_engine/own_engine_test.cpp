@@ -1,6 +1,5 @@
 // Tests that a manager, a worker and a node outside any cluster each serve Docker's clients from
-// their own engine. Their YAML files have `version: 2`, so only the executor's settings need to
-// name the engine.
+// their own engine. Only the executor's settings name the engine.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -83,8 +82,7 @@ TEST(OwnEngineTest, EveryNodeAnswersForItsEngine) {
   DockerEngine engine;
   ASSERT_TRUE(engine.Start()) << engine.log();
   TestCluster cluster(
-      {.version2 = true,
-       .executor = "{use: docker, payload_dir: '', engine: '" + engine.address() + "'}"});
+      {.executor = "{use: docker, payload_dir: '', engine: '" + engine.address() + "'}"});
   ASSERT_TRUE(cluster.StartNode("manager") && cluster.StartNode("worker", "worker"));
   TestNode& outside = cluster.AddNode("outside");
   ASSERT_TRUE(outside.Launch());

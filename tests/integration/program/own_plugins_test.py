@@ -38,7 +38,8 @@ class OwnPluginsTest(unittest.TestCase):
 
     def test_a_node_loads_it_and_logs_that(self):
         own = self.install("schedules")
-        self.configure("executor: [{use: sim}], components: [{use: schedules, size: 2}], control: []")
+        self.configure("executor: [{use: sim}], network: {use: none}, control: [], "
+                       "components: [{use: schedules, size: 2}]")
         note = "mine/libswarm_schedules.so is used in place of the shipped plugin schedules"
         with subprocess.Popen([SWARMD, "-c", "c.yaml"], cwd=self.home, text=True, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT) as node:

@@ -32,7 +32,8 @@ class RefusedStartsTest : public testing::Test {
     const char* build = std::getenv("SWARM_BUILD_DIR");
     return build == nullptr ? "." : build;
   }
-  // Writes c.yaml and runs swarmd; 20 seconds are far more than a refusal takes.
+  // Writes c.yaml and runs swarmd; 20 seconds are far more than a refusal takes. A start needs
+  // --executor, or it looks for the machine's engine.
   Finished Swarmd(const std::string& yaml, const std::string& arguments) {
     std::ofstream(folder_ + "/c.yaml") << yaml;
     Finished finished;
@@ -52,7 +53,7 @@ class RefusedStartsTest : public testing::Test {
     const std::string node = "node: {state_dir: " + folder_ + "/state}\n" +
                              "listen: {remote: \"127.0.0.1:0\", control: {socket: " + folder_ +
                              "/s}}\n" + yaml;
-    for (const char* how : {"--config c.yaml", "config check c.yaml"}) {
+    for (const char* how : {"--executor process --config c.yaml", "config check c.yaml"}) {
       const Finished finished = Swarmd(node, how);
       EXPECT_EQ(finished.code, 1) << how << "\n" << finished.output;
       EXPECT_THAT(finished.output, HasSubstr("Error: " + line)) << how;
@@ -110,7 +111,7 @@ TEST_F(RefusedStartsTest, PluginOfAnotherAbi) {
 }
 
 TEST_F(RefusedStartsTest, WrongFlag) {
-  const Finished finished = Swarmd("", "--listen-remote-api nowhere");
+  const Finished finished = Swarmd("", "--executor process --listen-remote-api nowhere");
   EXPECT_EQ(finished.code, 1);
   EXPECT_THAT(finished.output,
               HasSubstr("Error: --listen-remote-api: listen.remote: expected host:port"));
@@ -159,11 +160,12 @@ TEST_F(RefusedStartsTest, MissingFile) {
 
 // Refused by the plugin itself, once it runs: the others are stopped first.
 TEST_F(RefusedStartsTest, PluginThatDoesNotStart) {
-  const Finished finished = Swarmd(
-      "node: {state_dir: " + folder_ +
-          "/state}\nlisten: {remote: \"127.0.0.1:0\", control: " + "{socket: " + folder_ +
-          "/s}}\nplugins:\n  path: [" + TinyPlugins() + "]\n  components: [{use: start-fails}]\n",
-      "--config c.yaml");
+  const Finished finished =
+      Swarmd("node: {state_dir: " + folder_ +
+                 "/state}\nlisten: {remote: \"127.0.0.1:0\", control: " + "{socket: " + folder_ +
+                 "/s}}\nplugins:\n  path: [" + TinyPlugins() +
+                 "]\n  components: [{use: start-fails}]\n  network: {use: none}\n",
+             "--executor process --config c.yaml");
   EXPECT_EQ(finished.code, 1) << finished.output;
   const std::string reason = "plugin start-fails could not be started: port 1 is taken";
   const std::size_t found = finished.output.find(reason);

@@ -15,6 +15,7 @@ using testing::AllOf;
 using testing::HasSubstr;
 
 constexpr const char* kLocked = "node is locked, and needs a valid unlock key";
+constexpr const char* kSimulated = "plugins: {executor: [{use: sim, default: true}]}\n";
 
 std::string KeyFile(TestNode& manager) {
   return ReadText(manager.state() + "/certificates/swarm-node.key");
@@ -55,16 +56,10 @@ std::string Refusal(TestNode& manager, const std::vector<std::string>& arguments
 
 class AutolockTest : public testing::Test {
  protected:
-  std::vector<std::string> With(const std::vector<std::string>& more = {}) {
-    const std::string config = manager_.folder() / "locked.yaml";
-    WriteText(config, "plugins:\n  path: [" + BuildDirectory() +
-                          "/plugins]\n  executor: [{use: sim, default: true}]\n");
-    std::vector<std::string> all = {"--config", config};
-    all.insert(all.end(), more.begin(), more.end());
-    return all;
-  }
+  AutolockTest() { manager_.Configure(kSimulated); }
+
   bool Start(const std::string& key = "") {
-    return manager_.Start(key.empty() ? With() : With({"--unlock-key", key}));
+    return manager_.Start(key.empty() ? Words{} : Words{"--unlock-key", key});
   }
   bool HasService() { return manager_.Ctl({"service", "ls"}).out.find("web") != std::string::npos; }
 
@@ -95,10 +90,10 @@ TEST_F(AutolockTest, LocksChangesTheKeyAndUnlocks) {
   EXPECT_EQ(Header(manager_, "raft-dek-needs-rotation"), "");
 
   ASSERT_TRUE(manager_.Stop());
-  EXPECT_THAT(Refusal(manager_, With()), AllOf(HasSubstr(kLocked), HasSubstr("--unlock-key")));
-  EXPECT_THAT(Refusal(manager_, With({"--unlock-key", "SWMKEY-1-" + std::string(43, 'A')})),
+  EXPECT_THAT(Refusal(manager_, {}), AllOf(HasSubstr(kLocked), HasSubstr("--unlock-key")));
+  EXPECT_THAT(Refusal(manager_, {"--unlock-key", "SWMKEY-1-" + std::string(43, 'A')}),
               HasSubstr(kLocked));
-  EXPECT_THAT(Refusal(manager_, With({"--unlock-key", "sesame"})), HasSubstr("invalid key string"));
+  EXPECT_THAT(Refusal(manager_, {"--unlock-key", "sesame"}), HasSubstr("invalid key string"));
   ASSERT_TRUE(Start(first)) << manager_.log();
   EXPECT_TRUE(HasService());
   EXPECT_EQ(UnlockKey(manager_), first);
@@ -111,7 +106,7 @@ TEST_F(AutolockTest, LocksChangesTheKeyAndUnlocks) {
   EXPECT_NE(second, first);
   EXPECT_TRUE(Eventually([&] { return Header(manager_, "kek-version") != version; }));
   ASSERT_TRUE(manager_.Stop());
-  EXPECT_THAT(Refusal(manager_, With({"--unlock-key", first})), HasSubstr(kLocked));
+  EXPECT_THAT(Refusal(manager_, {"--unlock-key", first}), HasSubstr(kLocked));
   ASSERT_TRUE(Start(second)) << manager_.log();
   EXPECT_TRUE(HasService());
 
@@ -124,30 +119,28 @@ TEST_F(AutolockTest, LocksChangesTheKeyAndUnlocks) {
 }
 
 TEST_F(AutolockTest, ANewClusterCanBeginLocked) {
-  ASSERT_TRUE(manager_.Start(With({"--autolock"}))) << manager_.log();
+  ASSERT_TRUE(manager_.Start({"--autolock"})) << manager_.log();
   const std::string key = UnlockKey(manager_);
   ASSERT_NE(key, "");
   EXPECT_TRUE(Eventually([&] { return Encrypted(manager_); })) << manager_.log();
   ASSERT_TRUE(manager_.Stop());
-  EXPECT_THAT(Refusal(manager_, With()), HasSubstr(kLocked));
+  EXPECT_THAT(Refusal(manager_, {}), HasSubstr(kLocked));
   EXPECT_TRUE(Start(key)) << manager_.log();
 }
 
 TEST_F(AutolockTest, ReadsTheUnlockKeyFromAFile) {
-  ASSERT_TRUE(manager_.Start(With({"--autolock"}))) << manager_.log();
+  ASSERT_TRUE(manager_.Start({"--autolock"})) << manager_.log();
   const std::string key = UnlockKey(manager_);
   ASSERT_TRUE(Eventually([&] { return Encrypted(manager_); })) << manager_.log();
   ASSERT_TRUE(manager_.Stop());
 
   const std::string file = manager_.folder() / "unlock.key";
-  const std::vector<std::string> arguments = With();
-  const std::string& config = arguments.back();
-  WriteText(config, ReadText(config) + "node: {unlock_key_file: " + file + "}\n");
-  EXPECT_THAT(Refusal(manager_, arguments), HasSubstr("node.unlock_key_file: " + file));
+  manager_.Configure(kSimulated + ("node: {unlock_key_file: " + file + "}\n"));
+  EXPECT_THAT(Refusal(manager_, {}), HasSubstr("node.unlock_key_file: " + file));
   WriteText(file, "\n");
-  EXPECT_THAT(Refusal(manager_, arguments), HasSubstr("node.unlock_key_file: " + file));
+  EXPECT_THAT(Refusal(manager_, {}), HasSubstr("node.unlock_key_file: " + file));
   WriteText(file, key + "\n");
-  EXPECT_TRUE(manager_.Start(arguments)) << manager_.log();
+  EXPECT_TRUE(manager_.Start()) << manager_.log();
 }
 
 TEST(AutolockGroupTest, EveryManagerFollowsTheKeyAlsoOneThatWasDown) {
@@ -176,9 +169,7 @@ TEST(AutolockGroupTest, EveryManagerFollowsTheKeyAlsoOneThatWasDown) {
         [&] { return Header(group[name], "kek-version") == Header(group["m1"], "kek-version"); },
         60s));
     ASSERT_TRUE(group[name].Stop()) << group[name].log();
-    EXPECT_FALSE(group[name].Start({"--unlock-key", first}));
-    group[name].process().Wait();
-    EXPECT_THAT(group[name].log(), HasSubstr(kLocked));
+    EXPECT_THAT(Refusal(group[name], {"--unlock-key", first}), HasSubstr(kLocked));
     ASSERT_TRUE(group[name].Start({"--unlock-key", second})) << group[name].log();
     ASSERT_TRUE(ManagerIs(group["m1"], name, "REACHABLE")) << group.Logs();
   }

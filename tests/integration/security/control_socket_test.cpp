@@ -56,7 +56,10 @@ class ControlSocketTest : public ::testing::Test {
   TestNode manager_;
 };
 
-TEST_F(ControlSocketTest, RefusesPlaintextHttp2) {
+TEST_F(ControlSocketTest, RefusesPlaintextHttp2IfConfiguredTo) {
+  ASSERT_TRUE(manager_.Stop());
+  ASSERT_TRUE(manager_.StartWithConfig("listen: {control: {plaintext: false}}\n"))
+      << manager_.log();
   const int fd = Connect();
   const std::string preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
   ASSERT_EQ(write(fd, preface.data(), preface.size()), static_cast<ssize_t>(preface.size()));

@@ -11,8 +11,6 @@
 namespace swarm::test {
 namespace {
 
-constexpr const char* kWaitingNode = "version: 2\nplugins: {network: {use: none}}\n";
-
 // Returns the names of the state files that contain the text, one per line.
 std::string FilesWith(const TestNode& node, const std::string& text) {
   return Execute({"/bin/grep", "-rlaF", "-D", "skip", "--", text, node.state()}).out;
@@ -43,7 +41,7 @@ TEST(CredentialsTest, ALockedManagerKeepsNoReadableLogin) {
       "eyJwYXNzd29yZCI6InAiLCJzZXJ2ZXJhZGRyZXNzIjoici50ZXN0IiwidXNlcm5hbWUiOiJ1In0=";
   const Finished created =
       Execute({BuildDirectory() + "/bin/swarmctl", "-s", manager.socket(), "service", "create",
-               "--with-registry-auth", "--name", "web", "r.test/app", "sleep", "600"},
+               "--with-registry-auth", kAsProcess, "--name", "web", "r.test/app", "sleep", "600"},
               {{"DOCKER_CONFIG", manager.folder().path()}});
   ASSERT_EQ(created.code, 0) << created.err;
   ASSERT_TRUE(Eventually([&] { return manager.TasksIn("RUNNING") == 1; })) << manager.log();
@@ -71,7 +69,7 @@ TEST(CredentialsTest, AWorkerKeepsNoEngineClientKeyAfterACrashOrAfterLeaving) {
   std::string token = manager.Ctl({"node", "join-command", "-q", "worker"}).out;
   token.pop_back();
   TestNode worker;
-  EXPECT_FALSE(worker.StartWithConfig(kWaitingNode));
+  ASSERT_TRUE(worker.Launch());
   const Finished joined =
       CtlWithInput(worker, "\xef\xbb\xbf " + token + "\r\n", "join " + address + " -");
   ASSERT_EQ(joined.code, 0) << joined.err << worker.log();
@@ -84,7 +82,7 @@ TEST(CredentialsTest, AWorkerKeepsNoEngineClientKeyAfterACrashOrAfterLeaving) {
   };
   worker.Kill();
   plant_key();
-  ASSERT_TRUE(worker.StartWithConfig(kWaitingNode)) << worker.log();
+  ASSERT_TRUE(worker.Start()) << worker.log();
   EXPECT_TRUE(Eventually([&] { return FilesWith(worker, "LENT KEY").empty(); }));
 
   plant_key();

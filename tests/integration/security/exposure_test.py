@@ -149,7 +149,7 @@ class RefusalTest(WireRig):
         # The follower forwards the request to the leader.
         joined = subprocess.run(["docker", "swarm", "join", "--token", token, "10.77.0.2:4242"],
                                 capture_output=True, text=True)
-        self.assertIn("its managers must run swarmd 0.5.0 or later", joined.stderr)
+        self.assertIn("its managers must run swarmd", joined.stderr)
         self.assertEqual(len(self.ctl("node", "ls", "--quiet").split()), 2)
 
         token = self.ctl("node", "join-command", "worker", "--quiet").strip()

@@ -26,7 +26,7 @@ class ExternalCaTest : public ::testing::Test {
     SigningServer::Options options;
     options.signs_authorities = true;
     authority_ = std::make_unique<SigningServer>(minted_->root(), options);
-    std::vector<std::string> arguments = {"--executor", "process", "--external-ca",
+    std::vector<std::string> arguments = {"--external-ca",
                                           "protocol=cfssl,url=" + authority_->url()};
     arguments.insert(arguments.end(), more.begin(), more.end());
     ASSERT_TRUE(manager().Start(arguments)) << manager().log();
@@ -36,8 +36,8 @@ class ExternalCaTest : public ::testing::Test {
   }
   TestNode& manager() { return minted_->manager(); }
   bool Join(TestNode& worker, const std::string& hostname) {
-    return worker.Start({"--executor", "process", "--hostname", hostname, "--join-addr",
-                         minted_->address(), "--join-token", JoinToken(manager(), "worker")});
+    return worker.Start({"--hostname", hostname, "--join-addr", minted_->address(), "--join-token",
+                         JoinToken(manager(), "worker")});
   }
   bool Logged(const std::string& text) {
     return Eventually([&] { return manager().log().find(text) != std::string::npos; });
@@ -92,7 +92,7 @@ TEST_F(ExternalCaTest, ARestoreNeedsTheCertificatesOfAManager) {
   fs::rename(manager().state() + "/certificates", copy);
   fs::remove_all(manager().state());
 
-  const Words restore = {"--executor", "process", "--restore", file};
+  const Words restore = {"--restore", file};
   const std::string certificates = manager().state() + "/certificates";
   for (const bool damaged : {false, true}) {
     if (damaged) {
@@ -143,8 +143,8 @@ TEST_F(ExternalCaTest, RootsRotateInBothDirections) {
   TestNode worker;
   ASSERT_TRUE(Join(worker, "w1")) << worker.log();
   ASSERT_EQ(manager()
-                .Ctl({"service", "create", "--name", "job", "--image", "none", "--constraint",
-                      "node.hostname==w1", "--args", "sleep,100000"})
+                .Ctl({"service", "create", kAsProcess, "--name", "job", "--image", "none",
+                      "--constraint", "node.hostname==w1", "--args", "sleep,100000"})
                 .code,
             0);
   ASSERT_TRUE(Eventually([&] { return RunningOn(manager(), "w1") == 1; })) << worker.log();

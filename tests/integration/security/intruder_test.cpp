@@ -61,7 +61,7 @@ class BareSocket {
 
 class IntruderTest : public ::testing::Test {
  protected:
-  void SetUp() override { ASSERT_TRUE(manager().Start({"--executor", "process"})) << log(); }
+  void SetUp() override { ASSERT_TRUE(manager().Start()) << log(); }
   void TearDown() override {
     if (HasFailure()) std::cerr << log();
     // Whatever was tried, the service goes on.

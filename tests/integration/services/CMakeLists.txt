@@ -10,3 +10,4 @@ swarm_add_test(labels_test LABEL integration WAITS TIMEOUT 300 SOURCES labels_te
   LINK swarm_test_cluster swarm_test_registry)
 swarm_add_test(long_lists_test LABEL integration TIMEOUT 300 SOURCES long_lists_test.cpp
   LINK swarm_test_minted swarm_base)
+swarm_slow_cases(cluster_volumes_test EXCEPT *.APluginMayHaveAFileSystemOfItsOwn)

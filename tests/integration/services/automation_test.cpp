@@ -36,14 +36,13 @@ class AutomationTest : public testing::Test {
         "plugins:\n"
         "  components:\n"
         "    - use: defaults\n"
-        "    - {use: schedules}\n"
-        "    - {use: rebalancer}\n"
         "    - {use: autoscaler, interval: 1s, settle: 1s, server: \"http://" +
         metrics_.address().substr(std::string("tcp://").size()) + "\"}\n");
   }
   Finished Create(const std::string& name, const std::vector<std::string>& labels,
                   std::vector<std::string> more) {
-    std::vector<std::string> line = {"service", "create", "--name", name, "--image", "any"};
+    std::vector<std::string> line = {"service", "create",  kAsProcess, "--name",
+                                     name,      "--image", "any"};
     for (const std::string& label : labels) {
       line.emplace_back("--label");
       line.push_back(label);

@@ -18,8 +18,8 @@ class JobsTest : public testing::Test {
 
   // `command` is a shell command, and must have no comma.
   Finished Create(const std::string& command, std::vector<std::string> more) {
-    std::vector<std::string> line = {"service", "create", "--name", "job",
-                                     "--image", "any",    "--mode", "replicated-job"};
+    std::vector<std::string> line = {"service", "create", kAsProcess, "--name",        "job",
+                                     "--image", "any",    "--mode",   "replicated-job"};
     line.insert(line.end(), {"--args", "sh,-c," + command});
     line.insert(line.end(), more.begin(), more.end());
     return manager_.Ctl(line);

@@ -45,10 +45,9 @@ TEST(LabelsTest, APolicyPermitsAndTagsAreFollowed) {
   EXPECT_TRUE(has("two")) << manager.log();
 }
 
-TEST(LabelsTest, IneffectiveLabelsCauseWarningsAndDefaults3EnablesThem) {
+TEST(LabelsTest, LabelsWorkWithoutSettingsAndMisspeltOnesCauseWarnings) {
   using testing::HasSubstr;
   registry::test::RegistryServer registry;
-  registry.Push("app:v1", "one");
   TestNode manager;
   ASSERT_TRUE(manager.StartWithConfig("plugins: {executor: [{use: sim, default: true}]}\n"))
       << manager.log();
@@ -57,22 +56,13 @@ TEST(LabelsTest, IneffectiveLabelsCauseWarningsAndDefaults3EnablesThem) {
     return manager.Ctl({"service", "create", "--name", name, "--image",
                         registry.host() + "/app:" + tag, "--label", label});
   };
-  const Finished ignored = create("wrong", "swarm.schedule=61 * * * *");
-  EXPECT_EQ(ignored.code, 0);
-  EXPECT_THAT(ignored.err, HasSubstr("swarm.schedule has no effect: the cluster has the defaults"));
-  EXPECT_THAT(create("web", "swarm.image-updates=true").err, HasSubstr("--defaults 3"));
-  EXPECT_THAT(create("even", "swarm.rebalance=true").err, HasSubstr("add {use: rebalancer}"));
+  EXPECT_EQ(create("even", "swarm.rebalance=true").err, "");
   EXPECT_THAT(create("typo", "swarm.shedule=@daily").err, HasSubstr("mean swarm.schedule?"));
 
-  const Finished plan = manager.Ctl({"cluster", "update", "--defaults", "3", "--dry-run"});
-  EXPECT_THAT(plan.out, HasSubstr("    web: swarm.image-updates\n    wrong: swarm.schedule\n"));
-  ASSERT_EQ(manager.Ctl({"cluster", "update", "--defaults", "3"}).code, 0);
   const auto shows = [&](const std::string& name, const std::string& text) {
     return manager.Ctl({"service", "inspect", name, "--format", "json"}).out.find(text) !=
            std::string::npos;
   };
-  EXPECT_TRUE(Eventually([&] { return shows("web", "swarm.image-updates.tried"); }));
-  EXPECT_FALSE(shows("web", "app:v1@"));
   EXPECT_THAT(create("refused", "swarm.schedule=61 * * * *").err, HasSubstr("minute \"61\""));
   // A tag that no service follows yet is looked up at once.
   registry.Push("app:v2", "two");

@@ -36,9 +36,7 @@ std::size_t ListedInOneMessage(const std::string& address, DialOptions options =
 std::ptrdiff_t Lines(const std::string& text) { return std::ranges::count(text, '\n'); }
 
 TEST(LongListsTest, EveryClientGetsItsTasks) {
-  TestCluster cluster(
-      {.version2 = true, .executor = "{use: sim}", .plugins = {"network: {use: none}"}},
-      AtEnd::kKill);
+  TestCluster cluster({.executor = "{use: sim}"}, AtEnd::kKill);
   ASSERT_TRUE(cluster.StartNode("leader"));
   ASSERT_TRUE(cluster.StartNode("follower"));
   ASSERT_TRUE(cluster.AwaitManagers(2));

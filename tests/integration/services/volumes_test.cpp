@@ -60,9 +60,9 @@ TEST_F(VolumesTest, AVolumeFollowsItsTaskAlthoughTheLeaderDies) {
 
   // Keep the task off the leader, which is going to be killed.
   const Finished service =
-      survivor.Ctl({"service", "create", "--name", "app", "--image", "none", "--constraint",
-                    "node.hostname!=" + leader, "--env", "NODE={{.Node.Hostname}}", "--mount",
-                    "type=cluster,source=data,target=" + folder_ / "data", "--args",
+      survivor.Ctl({"service", "create", kAsProcess, "--name", "app", "--image", "none",
+                    "--constraint", "node.hostname!=" + leader, "--env", "NODE={{.Node.Hostname}}",
+                    "--mount", "type=cluster,source=data,target=" + folder_ / "data", "--args",
                     "sh,-c,echo $NODE >> " + folder_ / "data/visitors" + "; exec sleep 100000"});
   ASSERT_EQ(service.code, 0) << service.err;
   ASSERT_TRUE(Eventually([&] { return !Written().empty(); })) << inspect();
@@ -97,7 +97,7 @@ TEST_F(VolumesTest, APluginMayHaveAFileSystemOfItsOwn) {
   TestNode& manager = cluster_["m1"];
   ASSERT_EQ(manager.Ctl({"volume", "create", "data", "--driver", "folders"}).code, 0);
   const Finished service =
-      manager.Ctl({"service", "create", "--name", "app", "--image", "none", "--mount",
+      manager.Ctl({"service", "create", kAsProcess, "--name", "app", "--image", "none", "--mount",
                    "type=cluster,source=data,target=" + folder_ / "data", "--args",
                    "sh,-c,echo here > " + folder_ / "data/visitors" + "; exec sleep 100000"});
   ASSERT_EQ(service.code, 0) << service.err;

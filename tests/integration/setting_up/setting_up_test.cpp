@@ -45,7 +45,7 @@ class SettingUpTest : public testing::Test {
     return {"swarm", "join", "--token", Line(manager, {"swarm", "join-token", "-q", role}), Ip(0)};
   }
 
-  TestCluster cluster_{{.host = Host::kLan, .version2 = true, .executor = "{use: sim}"}};
+  TestCluster cluster_{{.host = Host::kLan, .executor = "{use: sim}"}};
 };
 
 TEST_F(SettingUpTest, DockersTutorial) {

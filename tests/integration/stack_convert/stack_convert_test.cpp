@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "support/docker_engine.h"
 #include "support/test_cluster.h"
 
@@ -103,6 +105,9 @@ TEST(StackConvertTest, PortsHaveTheirAddressesOnAnEngineOfThePool) {
       "  - {use: engine-pool, engines: ['" +
       engine.address() + "'], docker: {pull: missing}}\n"))
       << manager.log();
+  // A deployment is refused until the engine has become a node.
+  ASSERT_TRUE(Eventually(
+      [&] { return std::ranges::count(Nodes(manager), "READY", &NodeRow::state) == 2; }));
   DeployText(manager, "services:\n" + WebService("web", 8000, "host", engine.ip()) +
                           "    network_mode: bridge\n    deploy: {placement: {constraints: "
                           "[node.role==worker]}}\n");
@@ -113,7 +118,11 @@ TEST(StackConvertTest, PortsHaveTheirAddressesOnAnEngineOfThePool) {
 // to show that both clients store them in the same order.
 constexpr const char* kForBothClients = R"(
 services:
-  plain: {image: 127.0.0.1:1/any, healthcheck: {disable: true, interval: 1s}, networks: [outside]}
+  plain:
+    image: 127.0.0.1:1/any
+    healthcheck: {disable: true, interval: 1s}
+    networks: [outside]
+    deploy: {replicas: 1}
   full:
     image: 127.0.0.1:1/any:1
     entrypoint: a "b c"
@@ -179,13 +188,21 @@ TEST(StackConvertTest, BothClientsWriteTheSameServices) {
       const nlohmann::json spec = node.Json({"service", "inspect", name})["spec"];
       out[name] = {spec.at("task"), spec.at("endpoint")};
     }
+    // As under Compose, the short form of a bind mount creates its folder. Docker's client omits
+    // that.
+    for (nlohmann::json& mount : out["s_full"][0]["container"]["mounts"]) {
+      const auto options = mount.value("bind_options", nlohmann::json::object());
+      mount["bind_options"] = options.value("propagation", "RPRIVATE");
+    }
     return out;
   };
-  node.GoodCtl({"stack", "deploy", "-c", file, "s"});
+  // The simulated node lacks the network `host`.
+  const Words deploy = {"stack", "deploy", "--no-validate", "-c", file, "s"};
+  node.GoodCtl(deploy);
   const nlohmann::json ours = written();
   node.GoodDocker({"stack", "deploy", "--resolve-image", "never", "-c", file, "s"});
   EXPECT_EQ(nlohmann::json::diff(ours, written()), nlohmann::json::array());
-  EXPECT_THAT(node.GoodCtl({"stack", "deploy", "-c", file, "s"}),
+  EXPECT_THAT(node.GoodCtl(deploy),
               testing::AllOf(HasSubstr("s_plain unchanged"), HasSubstr("s_full unchanged")));
 }
 

@@ -20,10 +20,7 @@ class StackDeployTest : public testing::Test {
  protected:
   void SetUp() override {
     manager_.ListenOn(FreeAddress());
-    ASSERT_TRUE(manager_.StartWithConfig(
-        "plugins:\n  path: [" + BuildDirectory() +
-        "/plugins]\n  executor: [{use: sim}]\n  control: [{use: controlapi}, {use: dockerapi}]\n"))
-        << manager_.log();
+    ASSERT_TRUE(manager_.StartWithConfig("plugins: {executor: [{use: sim}]}\n")) << manager_.log();
     teams_.Begin(manager_, {.stack = "s", .simulated = true});
   }
 
@@ -66,10 +63,13 @@ networks: {other: {}}
 configs: {c: {content: x}}
 )");
   EXPECT_EQ(refused.code, 255);
-  EXPECT_THAT(refused.err,
-              AllOf(HasSubstr("c.yaml:3:3: services.old: service s_old may not have privileged"),
-                    HasSubstr("c.yaml:4:3: services.braces: "), HasSubstr("ask for fewer replicas"),
-                    HasSubstr("service s_new may not have privileged")));
+  EXPECT_THAT(
+      refused.err,
+      AllOf(HasSubstr("c.yaml:3:3: services.old: service s_old may not have privileged"),
+            HasSubstr("c.yaml:4:3: services.braces: "),
+            // A deployer's grant has a lower limit than the cluster.
+            testing::AnyOf(HasSubstr("ask for fewer replicas"), HasSubstr("its limit is 1000")),
+            HasSubstr("service s_new may not have privileged")));
   EXPECT_EQ(Objects(), before);
   EXPECT_THAT(manager_.GoodCtl({"service", "inspect", "s_good"}), Not(HasSubstr("i:2")));
 }
@@ -130,6 +130,7 @@ services:
     environment: {A: x, A1: 'y'}
     secrets: [z, k]
     configs: [c]
+    deploy: {replicas: 1}
 secrets: {k: {file: k}, z: {file: z}, unused: {file: z}}
 configs: {c: {file: k}}
 )");

@@ -21,7 +21,6 @@ class StackMountsTest : public testing::Test {
   void SetUp() override {
     if (const auto why = TestCluster::NoHosts()) GTEST_SKIP() << *why;
     cluster_.defaults() = ContainerNode("oci", Host::kLoopback);
-    cluster_.defaults().version3 = true;
     ASSERT_TRUE(cluster_.StartNode("n1"));
     LoadToolImage(manager());
     teams_.Begin(manager(), {.stack = "s"});

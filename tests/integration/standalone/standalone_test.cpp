@@ -29,8 +29,7 @@ class StandaloneTest : public testing::Test {
   void SetUp() override {
     if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
     if (cluster_) return;
-    cluster_ = std::make_unique<TestCluster>(
-        NodeOptions{.host = Host::kOwn, .engine = true, .version2 = true});
+    cluster_ = std::make_unique<TestCluster>(NodeOptions{.host = Host::kOwn, .engine = true});
     ASSERT_TRUE(cluster_->StartNode("manager") && cluster_->StartNode("worker", "worker"));
     const Words create = {"network", "create", "-d", "overlay"};
     manager().GoodDocker(create + Words{"--attachable", "--subnet", "10.44.0.0/24", "shared"});

@@ -19,6 +19,7 @@ class LaptopTest(LaptopRig):
     def deploy(self, script, code=0):
         (self.home / "compose.yaml").write_text(
             f"services: {{web: {{image: i, network_mode: none, entrypoint: [sh, -c, '{script}'], "
+            "labels: {swarm.executor: process}, "
             "deploy: {update_config: {monitor: 1m}, rollback_config: {monitor: 1s}, "
             "restart_policy: {delay: 5s}}}}")
         return self.ctl("stack", "deploy", "shop", "--wait", "--resolve-image", "never", code=code)
@@ -85,8 +86,7 @@ class LaptopTest(LaptopRig):
         self.assertIn("m4", self.ctl("--context", "moved", "node", "ls"))
 
     def try_web_view(self):
-        (self.home / "swarmd.yaml").write_text(
-            "plugins: {control: [{use: controlapi}, {use: webview, listen: '127.0.0.1:4246'}]}")
+        self.plugins = ""
         self.start_manager(5)
         web = ["-s", "ssh://127.0.0.1:23,ssh://127.0.0.5/run/m5.sock", "web"]
         self.assertRegex(self.ctl(*web), r"(?s)127.0.0.1:4246/#token=.*works only on 127.0.0.5\.")
@@ -126,7 +126,8 @@ class LaptopTest(LaptopRig):
 
     def try_dying_manager(self):
         waiting = self.start("wait", BIN / "swarmctl", "service", "create", "--name", "late", "--wait",
-                             "--constraint", "node.labels.go==1", "i", "sleep", "600")
+                             "--constraint", "node.labels.go==1", "--label", "swarm.executor=process",
+                             "i", "sleep", "600")
         self.await_line(*waiting, "pending")
         self.first.kill()
         self.first.wait()

@@ -125,8 +125,10 @@ class Steps {
 // The everyday life of a service; what every step printed.
 std::vector<std::string> ServiceLife(const Ctl& ctl) {
   Steps step(ctl);
+  // The engine ignores the label for the executor.
   step({"service",
         "create",
+        kAsProcess,
         "--name",
         "web",
         "--image",

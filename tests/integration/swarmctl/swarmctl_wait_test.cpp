@@ -24,6 +24,7 @@ class SwarmctlWaitTest : public testing::Test {
                                     manager_.socket(),
                                     "service",
                                     "create",
+                                    kAsProcess,
                                     "--name",
                                     name,
                                     "--image",
@@ -39,9 +40,7 @@ class SwarmctlWaitTest : public testing::Test {
 };
 
 TEST_F(SwarmctlWaitTest, DrawsItsProgressInPlaceOnATerminal) {
-  // Without the label, a warning would say that the image is ignored.
-  TerminalProgram program(Line(
-      "web", {"--replicas", "4", "--args", "sleep,3600", "--label", "swarm.executor=process"}));
+  TerminalProgram program(Line("web", {"--replicas", "4", "--args", "sleep,3600"}));
   EXPECT_EQ(program.Wait(), 0) << program.bytes();
   const auto lines = program.screen().Lines();
   // The id, the block in its last state, and the end: nothing of the states before is left.
@@ -127,8 +126,8 @@ TEST_F(SwarmctlWaitTest, FailsAtOnceWhereNothingIsStartedAgain) {
 
 TEST_F(SwarmctlWaitTest, GivesUpWhenItsTimeIsOver) {
   const Finished late =
-      manager_.Ctl({"service", "create", "--name", "x", "--image", "any", "--constraint",
-                    "node.id==nowhere", "--wait", "--timeout", "1s"});
+      manager_.Ctl({"service", "create", kAsProcess, "--name", "x", "--image", "any",
+                    "--constraint", "node.id==nowhere", "--wait", "--timeout", "1s"});
   EXPECT_EQ(late.code, 255);
   EXPECT_THAT(late.err, HasSubstr("Error: service x is not ready yet: 0/1 running"));
   EXPECT_THAT(late.err, HasSubstr("timed out after 1s (--timeout)"));

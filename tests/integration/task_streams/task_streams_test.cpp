@@ -62,8 +62,7 @@ class TaskStreamsTest : public testing::Test {
                       more);
   }
   void CreateProcessService(const std::string& name, const std::string& node) {
-    CreateService(name, "node.hostname==" + node,
-                  {"--image", "unused", "--label", "swarm.executor=process"});
+    CreateService(name, "node.hostname==" + node, {"--image", "unused", kAsProcess});
   }
 
   // Runs a script in `work_`. The script can call `ctl`, which runs swarmctl against `manager_`.
@@ -222,8 +221,7 @@ TEST_F(TaskStreamsTest, ExecCopyAndForwardReachAWorkerThatAcceptsNoConnections) 
   cluster_.defaults() = {
       .host = Host::kLan,
       .executor =
-          R"({use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: "$FOLDER/run"}, {use: process})",
-      .plugins = {"components: [{use: defaults}, {use: images}]"}};
+          R"({use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: "$FOLDER/run"}, {use: process})"};
   TestNode& leader = cluster_.AddNode("leader");
   ASSERT_TRUE(cluster_.Enter(leader));
   // With only one manager so far, the worker connects to the leader, which then relays its streams.
@@ -347,12 +345,13 @@ TEST_F(TaskStreamsTest, ACopyDoesNotFollowASymlinkLeftByAnEarlierCopy) {
   EXPECT_THAT(done.err, HasSubstr("cannot copy to to-file: it is a link"));
 }
 
-TEST_F(TaskStreamsTest, StreamsWorkWhileADockerEngineLeads) {
+TEST_F(TaskStreamsTest, StreamsWorkInASwarmThatDockerCreated) {
   TestEngine& engine = cluster_.AddEngine();
   ASSERT_TRUE(cluster_.Enter(engine));
   TestNode& node = cluster_.AddNodeWith({.name = "ours", .host = Host::kOwn, .engine = true});
   ASSERT_TRUE(cluster_.Enter(node));
   ASSERT_TRUE(cluster_.AwaitManagers(2));
+  ASSERT_TRUE(ManagerIs(node, "ours", "REACHABLE *"));
   manager_ = &node;
   CreateService("box", "node.hostname==ours", {"--image", "busybox:latest"});
   CreateService("theirs", "node.hostname!=ours", {"--image", "busybox:latest"});

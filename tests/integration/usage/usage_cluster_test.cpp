@@ -66,10 +66,15 @@ TEST(UsageClusterTest, ABusyProcessIsScaledByItsCpuWithoutPrometheus) {
   TestNode& manager = cluster["n1"];
   const std::string busy = manager.folder() / "busy";
   WriteText(busy, "");
-  const Words create = {"service", "create",
-                        "--image", "any",
-                        "--label", "swarm.autoscale.min=1",
-                        "--label", "swarm.autoscale.max=2"};
+  const Words create = {"service",
+                        "create",
+                        kAsProcess,
+                        "--image",
+                        "any",
+                        "--label",
+                        "swarm.autoscale.min=1",
+                        "--label",
+                        "swarm.autoscale.max=2"};
   // Slot 1 spins while the file exists. Even on a loaded machine, it uses over 2% of a CPU.
   manager.GoodCtl(
       create + Words{"--name", "web", "--label", "swarm.autoscale.cpu=0.02", "--env",

@@ -95,7 +95,7 @@ TEST_F(WebviewTest, OnlyThoseWithTheTokenSeeAndChangeTheCluster) {
   EXPECT_EQ(Api("POST", web + "/restart", "{}"), Json::object());
   const std::string node = "/nodes/" + Api("GET", "/nodes")["items"][0]["id"].get<std::string>();
   EXPECT_EQ(Api("POST", node + "/availability", "{\"availability\":\"drain\"}"), Json::object());
-  EXPECT_TRUE(Eventually([&] { return Api("GET", node).value("running", 1) == 0; }));
+  EXPECT_EQ(manager_.Json({"node", "ls"}).at(0).at("spec").value("availability", ""), "DRAIN");
   EXPECT_EQ(Api("POST", web + "/remove", "{}"), Json::object());
   EXPECT_TRUE(Eventually([&] { return Api("GET", "/services")["total"] == 0; }));
 }
@@ -199,9 +199,7 @@ TEST(WebviewStartTest, ANonLoopbackAddressRequiresTls) {
 
 // The suite has a network namespace of its own, so the default port is free.
 TEST(WebviewStartTest, OnlyAnAddressThatTheUserHasSetMustBeFree) {
-  const NodeOptions options{.version2 = true,
-                            .executor = "{use: sim}",
-                            .plugins = {"control: [{use: defaults}, {use: webview}]"}};
+  const NodeOptions options{.executor = "{use: sim}", .plugins = {"control: [{use: defaults}]"}};
   TestCluster first(options);
   ASSERT_TRUE(first.StartNode("n1"));
   EXPECT_THAT(first["n1"].GoodCtl({"web"}), testing::StartsWith("http://127.0.0.1:4246/#token="));
@@ -215,12 +213,6 @@ TEST(WebviewStartTest, OnlyAnAddressThatTheUserHasSetMustBeFree) {
   EXPECT_FALSE(third.StartWithConfig(
       "plugins: {control: [{use: controlapi}, {use: webview, listen: \"127.0.0.1:4246\"}]}\n"));
   EXPECT_THAT(third.log(), HasSubstr("cannot listen on 127.0.0.1:4246"));
-}
-
-TEST(WebviewStartTest, WithoutAVersionInTheYamlFileThePageNeedsAnAddress) {
-  TestNode manager;
-  ASSERT_TRUE(manager.StartWithConfig("plugins: {control: [{use: controlapi}, {use: webview}]}\n"));
-  EXPECT_THAT(manager.Ctl({"web"}).err, HasSubstr("the web view is off"));
 }
 
 }  // namespace

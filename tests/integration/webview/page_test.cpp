@@ -30,7 +30,6 @@ class PageTest : public testing::Test {
     urls_[name] = "http://" + address;
     TestNode& node = cluster_.AddNodeWith(
         {.name = name,
-         .version2 = true,
          .plugins = {"components: [{use: defaults}, {use: admission-policy, rules: "
                      "[\"from=grant:trusted allow=executor:process\"]}]",
                      "control: [{use: defaults}, {use: webview, listen: \"" + address + "\"}]"}});
@@ -41,10 +40,10 @@ class PageTest : public testing::Test {
   std::string Create(const std::string& name, const std::string& script, const Words& flags = {}) {
     const std::string file = cluster_.folder() / name;
     WriteText(file, script + "\nwhile [ -e " + file + " ]; do sleep 0.2; done\n");
-    return std::string(base::Trim(cluster_.node(0).GoodCtl(
-        Words{"service", "create", "--name", name, "--image", "any", "--args", "sh," + file,
-              "--label", "swarm.executor=process"} +
-        flags)));
+    return std::string(
+        base::Trim(cluster_.node(0).GoodCtl(Words{"service", "create", "--name", name, "--image",
+                                                  "any", "--args", "sh," + file, kAsProcess} +
+                                            flags)));
   }
   void Open(const TestNode& manager) {
     browser_->Open(std::string(base::Trim(manager.GoodCtl({"web"}))));
@@ -131,7 +130,6 @@ TEST_F(PageTest, ManagersWithDifferentPluginsAreABanner) {
   Open(Add("n1"));
   ASSERT_TRUE(cluster_.Enter(
       cluster_.AddNodeWith({.name = "n2",
-                            .version2 = true,
                             .plugins = {"control: [{use: defaults}, {use: webview, listen: \"" +
                                         FreeAddress() + "\"}]"}})));
   EXPECT_TRUE(browser_->Shows("admission-policy: n2 lacks it; n1 has it", "#banner"));

@@ -147,7 +147,7 @@ class ServiceStatesTest : public testing::Test {
 TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
   TestNode& manager = cluster_.AddNodeWith(
       {.name = "n1",
-       .executor = "{use: sim}",
+       .executor = "{use: sim, default: true}, {use: process}",
        .plugins =
            {"components: [{use: defaults}, {use: usage, interval: 200ms, named_metrics: 20}]",
             "control: [{use: defaults}, {use: webview, listen: \"" + webview_address_ + "\"}]"},
@@ -158,25 +158,42 @@ TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
   ASSERT_TRUE(NodeIs(manager, "n2", "READY"));
   const StateCase moved = {"moved", {"--replicas", "4"}, {}, "running", "4/4"};
   EXPECT_EQ(BringIntoState(moved).code, 0);
-  const StateCase left = {
-      "left",
+  const StateCase waits = {
+      "waits",
       {"--mount", "type=volume,source=data,target=/data", "--constraint", "node.hostname==n2"},
       {},
-      "degraded",
-      "1/1",
-      "the data of task left.1 stayed behind in volume data on node n2: replace the task's current "
-      "data with it (`swarmctl volume export data FILE --node n2`, then `swarmctl volume import "
-      "data FILE --node n1 --stop --replace`); afterwards, or if you do not need that data, run "
-      "`swarmctl volume forget data --node n2`"};
-  EXPECT_EQ(BringIntoState(left).code, 0);
+      "failing",
+      "0/1",
+      "no suitable node (1 node not available for new tasks); waiting for volume data on node n2, "
+      "which is down: bring the node back. If its machine is gone for good, remove the node; this "
+      "message will then explain how to continue without the node",
+      1};
+  EXPECT_EQ(BringIntoState(waits).code, 0);
   cluster_["n2"].Kill();
   ASSERT_TRUE(NodeIs(manager, "n2", "DOWN"));
   ExpectEverywhere(moved);
-  const Finished warned =
-      manager.Ctl({"service", "update", "left", "--constraint-rm", "node.hostname==n2", "--wait"});
-  EXPECT_EQ(warned.code, 0);
-  EXPECT_THAT(warned.err, HasSubstr(left.reason));
-  ExpectEverywhere(left);
+  manager.GoodCtl({"service", "update", "waits", "--constraint-rm", "node.hostname==n2"});
+  ExpectEverywhere(waits);
+
+  // The process exits at the latest when the test's folder is removed.
+  const std::string mount = cluster_.folder() / "mount";
+  Shell({}, "mkdir " + mount);
+  const StateCase replaced = {
+      "replaced",
+      {kAsProcess, "--mount", "type=volume,source=rows,target=" + mount, "--args",
+       "sh,-c,while [ -e " + mount + " ]; do sleep 1; done"},
+      {},
+      "degraded",
+      "1/1",
+      "volume rows on node n1 was lost and recreated: check its data, and import a backup if "
+      "needed; the service's next update clears this warning"};
+  EXPECT_EQ(BringIntoState(replaced).code, 0);
+  manager.GoodCtl({"volume", "ls"});
+  // Without its record, the node takes the folder for a new volume of that name.
+  ASSERT_TRUE(manager.Stop());
+  Shell({}, "rm " + manager.state() + "/executor-process/volume-records/rows.pb");
+  ASSERT_TRUE(manager.Start());
+  ExpectEverywhere(replaced);
 
   for (const StateCase& one : StateCases()) {
     const Finished waited = BringIntoState(one);
@@ -186,9 +203,9 @@ TEST_F(ServiceStatesTest, AllViewsGiveTheSameVerdict) {
     ExpectEverywhere(one);
   }
   EXPECT_EQ(manager.GoodCtl({"info", "--format", "{{.ServicesFailing}} {{.ServicesPaused}}"}),
-            "4 1\n");
+            "5 1\n");
   EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_address_ + "/metrics"), "swarm_services_failing "),
-            "4");
+            "5");
   EXPECT_EQ(RestOfLine(Fetch("http://" + metrics_address_ + "/metrics"), "swarm_services_paused "),
             "1");
   EXPECT_EQ(

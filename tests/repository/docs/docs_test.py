@@ -116,13 +116,6 @@ def unlinked_pages(index: Path, folder: str) -> set[str]:
             if page not in linked and page != index}
 
 
-def mentions_of_the_defaults(page: Path) -> list[str]:
-    """Readers take `version: 3` for Compose's key, unless it stands in a node's configuration."""
-    text = "\n".join(line for _, line in prose(page))
-    return (re.findall(r"(?i)defaults\s+3\b", page.read_text(encoding="utf-8"))
-            + re.findall(r"version:\s+3\b", text))
-
-
 def matches(pattern: str, file: str) -> list[str]:
     return re.findall(pattern, (ROOT / file).read_text(encoding="utf-8"), re.MULTILINE)
 
@@ -166,23 +159,11 @@ class DocsTest(unittest.TestCase):
     def test_the_index_of_the_docs_links_every_page(self) -> None:
         self.assertEqual(unlinked_pages(ROOT / "docs/README.md", "docs"), set(), "add these to the index")
 
-    def test_only_one_page_names_the_version_of_the_defaults(self) -> None:
-        pages = {ROOT / "README.md", *files(ROOT / "docs", (".md",))}
-        pages.remove(ROOT / "docs/appendix/older-releases.md")
-        found = {str(page.relative_to(ROOT)) for page in pages if mentions_of_the_defaults(page)}
-        self.assertEqual(found, set(), "describe a new cluster, and link to older-releases.md")
-
     def test_the_reference_keeps_its_budget_of_words(self) -> None:
         pages = [page for folder in ("docs/reference", "docs/appendix")
                  for page in files(ROOT / folder, (".md",)) if page.name not in GENERATED_PAGES]
         words = sum(len(page.read_text(encoding="utf-8").split()) for page in pages)
         self.assertLessEqual(words, REFERENCE_WORDS, "remove a repeat before you add text")
-
-    def test_mentions_of_the_defaults_are_found(self) -> None:
-        with tempfile.TemporaryDirectory() as folder:
-            page = Path(folder, "a.md")
-            page.write_text("With `version: 3` or defaults\n3:\n```\nversion: 3\n```\n")
-            self.assertEqual(mentions_of_the_defaults(page), ["defaults\n3", "version: 3"])
 
     def test_the_changelog_begins_with_the_version_of_the_build(self) -> None:
         newest, *earlier = matches(r"^## ([^,\s]+)", "CHANGELOG.md")

@@ -103,7 +103,8 @@ TEST_F(ShippedPluginsTest, EachDefaultFitsItsOwnSchema) {
       return Result<const PluginDescriptor*>(plugin);
     };
     std::string text = "plugins:\n  components: [" + section + "}]\n";
-    for (const char* single : {"consensus", "store", "proxy", "dispatcher", "ca", "agent"})
+    for (const char* single :
+         {"consensus", "store", "proxy", "dispatcher", "ca", "agent", "network"})
       text += "  " + std::string(single) + ": {use: none}\n";
     text += "  executor: []\n  control: []\n";
     EXPECT_THAT(config::Load(text, plugin->name, {}, find).errors, IsEmpty());

@@ -143,7 +143,7 @@ Cluster::Cluster(const ClusterOptions& options)
       {Logger(), &runtime, worker_network_.get(), worker_router_.get()},
       Plugins(registry_,
               "plugins:\n  proxy: {use: none}\n  ca: {use: none}\n  control: []\n  components: []\n"
-              "  executor:\n    - {use: sim, " +
+              "  network: {use: none}\n  executor:\n    - {use: sim, " +
                   options_.executor.substr(1, options_.executor.size() - 2) + "}\n",
               {"agent", "executor"}),
       *worker_loop_);
@@ -173,7 +173,8 @@ void Cluster::MakeManager() {
       {Logger(), manager_runtime_.get(), manager_network_.get(), router_.get()},
       Plugins(registry_,
               "plugins: {ca: {use: none}, control: [], executor: [], agent: {use: none}, "
-              "components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, "
+              "network: {use: none}, components: [{use: orchestrator}, {use: scheduler}, {use: "
+              "allocator}, "
               "{use: keymanager}, {use: rolemanager}, {use: gossip}, {use: logbroker}, "
               "{use: volumes}]}",
               {"consensus", "store", "proxy", "dispatcher", "components"}),
@@ -197,7 +198,7 @@ void Cluster::StartManager() {
   ASSERT_TRUE(simulation_.RunUntil([&] { return started.has_value(); }, kPatience));
   ASSERT_TRUE(started->ok()) << *started;
   store_ = manager_->manager().FindAs<Store>(kStoreRole);
-  leader_calls_->Begin(manager_->manager().FindAs<RouteFinder>(RouteFinder::kRole), nullptr);
+  leader_calls_->Begin(manager_->manager().FindAs<RouteFinder>(RouteFinder::kRole));
   leadership_ =
       store_->WatchLeadership(*manager_loop_, [this, info](std::optional<LeaderEpoch> epoch) {
         if (!epoch) {

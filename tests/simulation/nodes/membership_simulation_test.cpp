@@ -86,7 +86,7 @@ class History {
       : fault_(fault), tally_(tally), nodes_(seed, 2) {
     ClientPlugin::current = nullptr;
     nodes_.Configure(kSubject, [](config::NodeConfig& config) {
-      config.version = 2;
+      config.creates_cluster_by_default = false;
       config.plugins.push_back({&kClientDescriptor, "components", "client", false, "test", {}});
     });
   }

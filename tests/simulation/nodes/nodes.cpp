@@ -36,6 +36,7 @@ plugins:
   dispatcher: {use: dispatcher}
   ca: {use: ca}
   agent: {use: agent}
+  network: {use: none}
   control: [{use: controlapi}]
   components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: rolemanager})";
 

@@ -28,8 +28,7 @@ constexpr int kMachines = 4;
 
 class DatabaseRun {
  public:
-  DatabaseRun(std::uint64_t seed, bool keeps_data, EventCounts& counts)
-      : nodes_(seed, kMachines), keeps_data_(keeps_data), counts_(counts) {
+  DatabaseRun(std::uint64_t seed, EventCounts& counts) : nodes_(seed, kMachines), counts_(counts) {
     nodes_.UsePlugins(
         "rows", ", {use: task-streams}, {use: local-volumes}",
         {&RowExecutorPlugin(), &swarm_plugin_local_volumes, &swarm_plugin_task_streams});
@@ -50,16 +49,6 @@ class DatabaseRun {
       nodes_.PowerOn(at);
       ASSERT_TRUE(Eventually([&] { return nodes_.ready(at); }));
     }
-    pb::UpdateClusterRequest update;
-    update.set_cluster_id(cluster.id());
-    ASSERT_TRUE(Eventually([&] {
-      const pb::Cluster now = Cluster();
-      *update.mutable_cluster_version() = now.meta().version();
-      *update.mutable_spec() = now.spec();
-      auto& labels = *update.mutable_spec()->mutable_annotations()->mutable_labels();
-      if (keeps_data_) labels["swarm.defaults"] = "3";
-      return Ask<pb::UpdateClusterResponse>("UpdateCluster", update).ok();
-    }));
     Heal();
   }
 
@@ -297,22 +286,13 @@ class DatabaseRun {
       kept[name].merge(volumes[name]);
     }
     ASSERT_TRUE(kept["data"] == rows_.committed && kept["wal"] == rows_.committed) << state_;
-    if (keeps_data_) {
-      ASSERT_EQ(rows_.starts_without_rows, 0) << state_;
-      ASSERT_EQ(rows_.diverging_writers, 0);
-      ASSERT_EQ(active_copies, 2) << state_;
-    } else if (rows_.hosts[NameOf(DatabaseMachine())].volumes["data"] != rows_.committed) {
-      ++counts_["failovers without the data"];
-      const auto said = Ask<api::ListVolumeNoticesResponse>(
-          "/swarmd.v1.LocalVolumes/ListVolumeNotices", api::ListVolumeNoticesRequest());
-      ASSERT_TRUE(said.ok()) << said.status();
-      ASSERT_NE(said->DebugString().find("db.1 stayed behind"), std::string::npos) << state_;
-    }
+    ASSERT_EQ(rows_.starts_without_rows, 0) << state_;
+    ASSERT_EQ(rows_.diverging_writers, 0);
+    ASSERT_EQ(active_copies, 2) << state_;
   }
 
   RowHosts rows_;
   Nodes nodes_;
-  const bool keeps_data_;
   bool disposable_ = false;
   EventCounts& counts_;
   int database_machine_ = 0;
@@ -336,19 +316,18 @@ TEST(VolumesSimulationTest, NoSecondWriterAndNoSilentEmptyVolume) {
   EventCounts counts;
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     SCOPED_TRACE("replay with SWARM_SEED=" + std::to_string(seed));
-    // Every third cluster lacks defaults 3, so its tasks may fail over without their data.
-    DatabaseRun run(seed, seed % 3 != 0, counts);
+    DatabaseRun run(seed, counts);
     ASSERT_NO_FATAL_FAILURE(run.Begin());
     for (int round = 0; round < kRounds; ++round) ASSERT_NO_FATAL_FAILURE(run.Round());
     counts["started containers"] += run.rows().starts;
   }
   for (const auto& [name, count] : counts) std::cout << name << ": " << count << "\n";
-  EXPECT_TRUE(runs < kEnoughRuns || counts.size() == 16) << "an event never happened";
+  EXPECT_TRUE(runs < kEnoughRuns || counts.size() == 15) << "an event never happened";
 }
 
 TEST(VolumesSimulationTest, DetectsDataLossIfVolumesAreLabelledDisposable) {
   EventCounts counts;
-  DatabaseRun run(1, true, counts);
+  DatabaseRun run(1, counts);
   ASSERT_NO_FATAL_FAILURE(run.Begin(true));
   const int before = run.rows().starts_without_rows;
   run.Drain();

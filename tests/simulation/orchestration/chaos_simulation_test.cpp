@@ -157,9 +157,10 @@ class Chaos {
         });
       case 3:
         ++done_["down"];
-        return EditAnyNode([](pb::Node& n) {
+        // A silent node keeps its tasks, unlike one that has shut down.
+        return EditAnyNode([silent = Draw(2) == 0](pb::Node& n) {
           n.mutable_status()->set_state(pb::NodeStatus::DOWN);
-          n.mutable_status()->clear_message();
+          n.mutable_status()->set_message(std::string(silent ? reasons::kSilenceSuffix : ""));
         });
       case 4:
       case 5:

@@ -6,7 +6,6 @@
 #include <set>
 
 #include "constraint/constraint.h"
-#include "defaults/defaults.h"
 
 namespace swarm::test {
 namespace {
@@ -162,8 +161,7 @@ class Check {
   // Whether the task may stay because its successor finds no node.
   bool AwaitsSuccessor(const Task& task) const {
     bool found = false;
-    if (task.slot == 0 || !defaults::WaitsForSuccessors(defaults::DefaultsOf(reader_)))
-      return found;
+    if (task.slot == 0) return found;
     (void)reader_.FindTasks(By::Slot(task.service_id, task.slot), [&found](const TaskPtr& next) {
       found = next->desired_state <= pb::RUNNING && next->status.state == pb::PENDING;
       return !found;

@@ -9,7 +9,6 @@
 #include <tuple>
 
 #include "components.h"
-#include "defaults/defaults.h"
 #include "slots/handover.h"
 #include "task_counts/tally.h"
 #include "task_counts/verdict.h"
@@ -29,10 +28,9 @@ constexpr Order kStartFirst = pb::UpdateConfig::START_FIRST;
 // and the image "sick" fails before it is healthy.
 class HandoverCluster {
  public:
-  // `defaults` is the version of the cluster's defaults, as in `--defaults 3`. The leader changes
-  // before the nodes' first report if `change` is 1, after it if 2, and so on.
-  HandoverCluster(int defaults, int change) : leader_change_at_(change) {
-    world.AddCluster([defaults](pb::Cluster& c) { defaults::SetInitialDefaults(defaults, &c); });
+  // The leader changes before the nodes' first report if `change` is 1, after it if 2, and so on.
+  explicit HandoverCluster(int change) : leader_change_at_(change) {
+    world.AddCluster();
     AddNode("n1");
     StartComponents(world);
   }
@@ -146,11 +144,11 @@ class HandoverCluster {
 };
 
 // Runs the scenario without a change of leader, and then with one at each possible point.
-void RunWithLeaderChanges(int defaults, const std::function<void(HandoverCluster&)>& scenario) {
+void RunWithLeaderChanges(const std::function<void(HandoverCluster&)>& scenario) {
   constexpr int kMostChanges = 14;
   for (int change = 0; change <= kMostChanges && !testing::Test::HasFailure(); ++change) {
-    SCOPED_TRACE("defaults " + std::to_string(defaults) + ", change " + std::to_string(change));
-    HandoverCluster site(defaults, change);
+    SCOPED_TRACE("change " + std::to_string(change));
+    HandoverCluster site(change);
     scenario(site);
   }
 }
@@ -212,7 +210,7 @@ TEST(HandoverTest, AWrongTagStopsNothingWhateverTheFailureAction) {
   for (const auto action : {Config::PAUSE, Config::ROLLBACK, Config::CONTINUE}) {
     for (const bool global : {false, true}) {
       SCOPED_TRACE(Config::FailureAction_Name(action) + (global ? " global" : ""));
-      RunWithLeaderChanges(2, [&](HandoverCluster& site) {
+      RunWithLeaderChanges([&](HandoverCluster& site) {
         site.Deploy(kStopFirst, [&](pb::ServiceSpec& spec) {
           spec.mutable_update()->set_failure_action(action);
           if (global) spec.mutable_global();
@@ -253,7 +251,7 @@ TEST(HandoverTest, AnUpdateThatContinuesTriesABadVersionAsTheRestartPolicySays) 
     for (const std::string image : {"typo", "sick"}) {
       for (const bool global : {false, true}) {
         SCOPED_TRACE(image + (global ? " global " : " ") + std::to_string(one.most));
-        HandoverCluster site(3, 0);
+        HandoverCluster site(0);
         site.Deploy(kStartFirst, [&](pb::ServiceSpec& spec) {
           spec.mutable_update()->set_failure_action(pb::UpdateConfig::CONTINUE);
           auto& restart = *spec.mutable_task()->mutable_restart();
@@ -285,7 +283,7 @@ TEST(HandoverTest, ASuccessorThatNeedsTheSameResourcePreparesEarlyAndStartsLast)
   for (const auto& share : kExclusiveResources) {
     for (const Order order : {kStopFirst, kStartFirst}) {
       SCOPED_TRACE(share.first + " " + pb::UpdateConfig::UpdateOrder_Name(order));
-      RunWithLeaderChanges(order == kStartFirst ? 3 : 2, [&](HandoverCluster& site) {
+      RunWithLeaderChanges([&](HandoverCluster& site) {
         AddSingleWriterVolume(site);
         site.Deploy(order, share.second);
         site.SetImage("typo");
@@ -304,7 +302,7 @@ TEST(HandoverTest, ASuccessorThatNeedsTheSameResourcePreparesEarlyAndStartsLast)
 }
 
 TEST(HandoverTest, StartFirstPrefersAnotherNodeToAGap) {
-  RunWithLeaderChanges(3, [](HandoverCluster& site) {
+  RunWithLeaderChanges([](HandoverCluster& site) {
     site.Deploy(kStartFirst, UseHostPort);
     site.AddNode("n2");
     site.SetImage("new");
@@ -314,28 +312,24 @@ TEST(HandoverTest, StartFirstPrefersAnotherNodeToAGap) {
   });
 }
 
-TEST(HandoverTest, AnUpdateThatFitsNowhereStopsATaskOnlyBeforeDefaults3) {
-  for (const int defaults : {2, 3}) {
-    RunWithLeaderChanges(defaults, [&](HandoverCluster& site) {
-      site.Deploy(kStopFirst);
-      site.world.UpdateService("web", [](pb::ServiceSpec& spec) {
-        spec.mutable_task()->mutable_placement()->add_constraints("node.hostname==n2");
-      });
-      site.Pass();
-      EXPECT_EQ(site.Serving(), defaults == 3 ? site.first : "");
-      if (defaults == 3) {
-        EXPECT_THAT(site.Update().message(), HasSubstr("waiting for a node for web.1"));
-      }
-      site.AddNode("n2");
-      site.Pass();
-      EXPECT_EQ(site.Wanted(), "image@n2");
-      EXPECT_FALSE(site.overlapped);
+TEST(HandoverTest, AnUpdateThatFitsNowhereStopsNoTask) {
+  RunWithLeaderChanges([](HandoverCluster& site) {
+    site.Deploy(kStopFirst);
+    site.world.UpdateService("web", [](pb::ServiceSpec& spec) {
+      spec.mutable_task()->mutable_placement()->add_constraints("node.hostname==n2");
     });
-  }
+    site.Pass();
+    EXPECT_EQ(site.Serving(), site.first);
+    EXPECT_THAT(site.Update().message(), HasSubstr("waiting for a node for web.1"));
+    site.AddNode("n2");
+    site.Pass();
+    EXPECT_EQ(site.Wanted(), "image@n2");
+    EXPECT_FALSE(site.overlapped);
+  });
 }
 
 TEST(HandoverTest, OnAFullNetworkTheOldTaskGivesUpItsAddress) {
-  RunWithLeaderChanges(3, [](HandoverCluster& site) {
+  RunWithLeaderChanges([](HandoverCluster& site) {
     site.world.Write([](Transaction& tx) {
       auto network = std::make_shared<pb::Network>();
       network->set_id("tiny");
@@ -356,7 +350,7 @@ TEST(HandoverTest, OnAFullNetworkTheOldTaskGivesUpItsAddress) {
 
 TEST(HandoverTest, AnUpdateKeepsTheTasksSpread) {
   for (const int parallelism : {0, 1, 2}) {
-    HandoverCluster site(3, 0);
+    HandoverCluster site(0);
     for (const char* id : {"n2", "n3", "n4"}) site.AddNode(id);
     site.Deploy(kStopFirst, [&](pb::ServiceSpec& spec) {
       spec.mutable_replicated()->set_replicas(8);
@@ -375,7 +369,7 @@ TEST(HandoverTest, AnUpdateKeepsTheTasksSpread) {
 
 TEST(HandoverTest, ADrainFollowsTheUpdateOrder) {
   for (const Order order : {kStopFirst, kStartFirst}) {
-    RunWithLeaderChanges(2, [&](HandoverCluster& site) {
+    RunWithLeaderChanges([&](HandoverCluster& site) {
       site.Deploy(order, UseHostPort);
       site.AddNode("n2");
       site.Set("n1", pb::NodeSpec::DRAIN);
@@ -396,26 +390,26 @@ TEST(HandoverTest, ADrainKeepsTheLastReplicaServingIfASecondTaskDoesNoHarm) {
   const SpecEdit data = [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_container()->add_mounts()->set_source("/srv/data");
   };
-  using Case = std::tuple<int, SpecEdit, bool>;
-  for (const Case& each : {Case(3, {}, false), Case(2, {}, true), Case(3, one_replica, true),
-                           Case(3, own_order, true), Case(3, data, true)}) {
-    RunWithLeaderChanges(std::get<0>(each), [&](HandoverCluster& site) {
+  using Case = std::tuple<SpecEdit, bool>;
+  for (const Case& each :
+       {Case({}, false), Case(one_replica, true), Case(own_order, true), Case(data, true)}) {
+    RunWithLeaderChanges([&](HandoverCluster& site) {
       site.Deploy(kStopFirst, [&each](pb::ServiceSpec& spec) {
         spec.clear_update();
         spec.mutable_replicated()->set_replicas(2);
-        if (std::get<1>(each)) std::get<1>(each)(spec);
+        if (std::get<0>(each)) std::get<0>(each)(spec);
       });
       site.AddNode("n2");
       site.Set("n1", pb::NodeSpec::DRAIN);
       site.Pass();
       EXPECT_THAT(site.Wanted(), testing::MatchesRegex("image@n2( image@n2)?"));
-      EXPECT_EQ(site.gap, std::get<2>(each));
+      EXPECT_EQ(site.gap, std::get<1>(each));
     });
   }
 }
 
 TEST(HandoverTest, ADrainDuringAPausedUpdateKeepsTheLastReplicaServing) {
-  RunWithLeaderChanges(3, [](HandoverCluster& site) {
+  RunWithLeaderChanges([](HandoverCluster& site) {
     site.Deploy(kStopFirst, [](pb::ServiceSpec& spec) {
       spec.clear_update();
       spec.mutable_replicated()->set_replicas(2);
@@ -432,7 +426,7 @@ TEST(HandoverTest, ADrainDuringAPausedUpdateKeepsTheLastReplicaServing) {
 }
 
 TEST(HandoverTest, ADrainFirstStopsTheWriterOfAVolumeThatHasToMove) {
-  RunWithLeaderChanges(3, [](HandoverCluster& site) {
+  RunWithLeaderChanges([](HandoverCluster& site) {
     AddSingleWriterVolume(site);
     site.Deploy(kStartFirst, UseSingleWriterVolume);
     site.Set("n1", pb::NodeSpec::DRAIN);
@@ -470,7 +464,7 @@ INSTANTIATE_TEST_SUITE_P(, BlockedDrainTest,
                                                           Obstacle::kNoImageAndOneAttempt)));
 
 TEST_P(BlockedDrainTest, GoesOnWhenASuccessorCanStart) {
-  RunWithLeaderChanges(3, [](HandoverCluster& site) {
+  RunWithLeaderChanges([](HandoverCluster& site) {
     Drain(site);
     EXPECT_EQ(site.Serving(), site.first);
     site.offline.clear();
@@ -482,7 +476,7 @@ TEST_P(BlockedDrainTest, GoesOnWhenASuccessorCanStart) {
 }
 
 TEST_P(BlockedDrainTest, LeavesTheTaskAloneWhenTheNodeIsActiveAgain) {
-  RunWithLeaderChanges(3, [](HandoverCluster& site) {
+  RunWithLeaderChanges([](HandoverCluster& site) {
     Drain(site);
     site.Set("n1", pb::NodeSpec::ACTIVE);
     site.Pass();
@@ -492,7 +486,7 @@ TEST_P(BlockedDrainTest, LeavesTheTaskAloneWhenTheNodeIsActiveAgain) {
 }
 
 TEST_P(BlockedDrainTest, EndsByForce) {
-  RunWithLeaderChanges(3, [](HandoverCluster& site) {
+  RunWithLeaderChanges([](HandoverCluster& site) {
     Drain(site);
     site.world.EditNode("n1", [](pb::Node& node) {
       (*node.mutable_spec()->mutable_annotations()->mutable_labels())[slots::kDrainLabel] =
@@ -503,14 +497,6 @@ TEST_P(BlockedDrainTest, EndsByForce) {
     EXPECT_LE(site.world.Wanted("web").size(), 1u);
     site.Set("n1", pb::NodeSpec::ACTIVE);
     EXPECT_FALSE(slots::IsDrainForced(*site.world.view()->Get<pb::Node>("n1")));
-  });
-}
-
-TEST_P(BlockedDrainTest, EndsByItselfBeforeDefaults3) {
-  RunWithLeaderChanges(2, [](HandoverCluster& site) {
-    Drain(site);
-    EXPECT_EQ(site.Serving(), "");
-    EXPECT_LE(site.world.Wanted("web").size(), 1u);
   });
 }
 

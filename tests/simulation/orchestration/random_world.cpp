@@ -1,7 +1,6 @@
 #include "random_world.h"
 
 #include "components.h"
-#include "defaults/defaults.h"
 #include "expectations.h"
 
 namespace swarm::test {
@@ -27,8 +26,7 @@ RandomWorld::RandomWorld(std::uint64_t seed)
       invariants_(world_.store(), *loop_),
       trace_(world_.store(), *loop_, world_.runtime().clock()) {
   world_.DoNotSettle();
-  world_.AddCluster([this, seed](pb::Cluster& cluster) {
-    if (seed % 2 == 0) defaults::SetInitialDefaults(3, &cluster);
+  world_.AddCluster([this](pb::Cluster& cluster) {
     cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(
         static_cast<std::int64_t>(1 + Draw(3)));
   });

@@ -1,4 +1,4 @@
-// Tests nodes that become unreachable and return, in a cluster with defaults 3. Tasks start slowly.
+// Tests nodes that become unreachable and return. Tasks start slowly.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -7,7 +7,6 @@
 #include <set>
 
 #include "components.h"
-#include "defaults/defaults.h"
 #include "invariants.h"
 #include "reasons/node_shutdown.h"
 #include "runs.h"
@@ -40,8 +39,6 @@ class SilenceWorld : public fakes::World {
   explicit SilenceWorld(std::uint64_t seed = 1) : World(seed) {
     DoNotSettle();
     AddCluster([](pb::Cluster& cluster) {
-      defaults::SetInitialDefaults(3, &cluster);
-      cluster.mutable_spec()->mutable_annotations()->mutable_labels()->erase("swarm.version");
       cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(5);
     });
     for (const char* id : {"n0", "n1", "n2"}) AddNode(id);

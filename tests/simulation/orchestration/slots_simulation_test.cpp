@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "components.h"
-#include "defaults/defaults.h"
 #include "reasons/node_shutdown.h"
 #include "slots/hostname.h"
 #include "slots/standbys.h"
@@ -38,12 +37,10 @@ class Shop {
     bool global = false;
     std::uint64_t parallelism = 1;
     bool has_data = false;
-    int defaults = 3;
   };
 
   explicit Shop(const Options& options) {
-    world.AddCluster([&](pb::Cluster& cluster) {
-      defaults::SetInitialDefaults(options.defaults, &cluster);
+    world.AddCluster([](pb::Cluster& cluster) {
       cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(5);
     });
     for (const char* id : {"n1", "n2", "n3"}) world.AddNode(id);
@@ -385,14 +382,6 @@ TEST(SlotHostnamesTest, TheIdOfAnEnginesContainerIsKeptAndNoOtherReportedName) {
   EXPECT_EQ(slots::HostnameToInherit(task), "ffffffffffff");
   task.status.container = std::make_shared<TaskContainerStatus>("db");
   EXPECT_EQ(slots::HostnameToInherit(task), "0123456789ab");
-}
-
-TEST(EarlierDefaultsTest, ARestartTakesThePresentDefinitionAsInSwarmKit) {
-  Shop shop({.defaults = 2});
-  EXPECT_THAT(shop.Release("crash"), Each("old"));
-  shop.Reboot();
-  shop.Pass(7s);
-  EXPECT_EQ(shop.slots_by_image["crash"].size(), 3U);
 }
 
 }  // namespace

@@ -212,14 +212,14 @@ TEST_F(StallsTest, AnUpdateThatAddsSlotsWithoutRoomEnds) {
   EXPECT_EQ(State(), pb::UpdateStatus::COMPLETED);
 }
 
-TEST_F(StallsTest, AVersionThatFitsNowhereStopsOnlyOneTask) {
+TEST_F(StallsTest, AVersionThatFitsNowhereStopsNoTask) {
   Begin({"a", "b", "c"});
   AddWeb(5, OnePerNode);
   SetImage("new", [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_placement()->add_constraints("node.hostname==nowhere");
   });
   Run(5min);
-  EXPECT_EQ(RunningWith("image"), 2);
+  EXPECT_EQ(RunningWith("image"), 3);
   EXPECT_EQ(State(), pb::UpdateStatus::UPDATING);
 }
 
@@ -285,10 +285,16 @@ TEST_F(StallsTest, DurationsThatOverflowAreVeryLong) {
   SetImage("new");
   Run(1min);
   ASSERT_EQ(RunningWith("new"), 1);
-  world_.SetState(world_.Running("web").at(2)->id, pb::FAILED);
-  Run(1min);
-  ChangeLeader();
-  Run(1min);
+  // A new leader updates the slot that is down first. The failure of that version leaves it down.
+  for (const char* image : {"image", "new"}) {
+    const TaskPtr task = world_.Running("web").at(2);
+    ASSERT_EQ(task->spec->container().image(), image);
+    world_.SetState(task->id, pb::FAILED);
+    Run(1min);
+    EXPECT_EQ(world_.Wanted("web").at(2)->desired_state, pb::READY);
+    ChangeLeader();
+    Run(1min);
+  }
   EXPECT_EQ(world_.Wanted("web").at(2)->desired_state, pb::READY);
 }
 

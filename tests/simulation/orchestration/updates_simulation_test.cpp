@@ -12,12 +12,11 @@ using namespace std::chrono_literals;
 struct Bottleneck {
   const char* name;
   void (*make)(pb::ServiceSpec& spec);
-  const char* reason;
 };
 
 class CrowdedUpdateTest : public testing::TestWithParam<Bottleneck> {
  protected:
-  void UpdateImage(pb::UpdateConfig::UpdateOrder order) {
+  void UpdateImage(pb::UpdateConfig::UpdateOrder order, std::int64_t added_nano_cpus = 0) {
     world_.AddNode("first", [](pb::Node& node) {
       node.mutable_description()->mutable_resources()->set_nano_cpus(1'000'000'000);
     });
@@ -30,8 +29,10 @@ class CrowdedUpdateTest : public testing::TestWithParam<Bottleneck> {
     });
     ASSERT_TRUE(world_.Until([this] { return world_.Running("web").size() == 1; }));
     old_ = world_.Running("web")[0]->id;
-    world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    world_.UpdateService("web", [added_nano_cpus](pb::ServiceSpec& spec) {
       spec.mutable_task()->mutable_container()->set_image("new");
+      auto& reserved = *spec.mutable_task()->mutable_resources()->mutable_reservations();
+      reserved.set_nano_cpus(reserved.nano_cpus() + added_nano_cpus);
     });
     world_.sim().RunFor(1min);
   }
@@ -42,13 +43,13 @@ class CrowdedUpdateTest : public testing::TestWithParam<Bottleneck> {
 };
 
 TEST_P(CrowdedUpdateTest, StartFirstSaysWhatItWaitsForAndGoesOnWhenThereIsRoom) {
-  UpdateImage(pb::UpdateConfig::START_FIRST);
+  UpdateImage(pb::UpdateConfig::START_FIRST, 2'000'000'000);
   const std::string message = Status().message();
   EXPECT_TRUE(message.starts_with(
       "update in progress; waiting for a node for web.1 beside the task that it replaces: no "
       "suitable node ("))
       << message;
-  EXPECT_NE(message.find(GetParam().reason), std::string::npos) << message;
+  EXPECT_NE(message.find("insufficient resources on 1 node"), std::string::npos) << message;
   EXPECT_EQ(Status().state(), pb::UpdateStatus::UPDATING);
   ASSERT_EQ(world_.Running("web").size(), 1u);
   EXPECT_EQ(world_.Running("web")[0]->id, old_)
@@ -60,12 +61,19 @@ TEST_P(CrowdedUpdateTest, StartFirstSaysWhatItWaitsForAndGoesOnWhenThereIsRoom) 
   EXPECT_EQ(Status().message(), message) << "the next leader must not extend the message";
 
   world_.AddNode("second", [](pb::Node& node) {
-    node.mutable_description()->mutable_resources()->set_nano_cpus(1'000'000'000);
+    node.mutable_description()->mutable_resources()->set_nano_cpus(3'000'000'000);
   });
   EXPECT_TRUE(world_.Until([this] { return Status().state() == pb::UpdateStatus::COMPLETED; }));
   EXPECT_EQ(Status().message(), "update completed");
   ASSERT_EQ(world_.Running("web").size(), 1u);
   EXPECT_EQ(world_.Running("web")[0]->spec->container().image(), "new");
+}
+
+TEST_P(CrowdedUpdateTest, StartFirstStopsFirstIfOnlyTheOldTaskIsInTheWay) {
+  UpdateImage(pb::UpdateConfig::START_FIRST);
+  EXPECT_EQ(Status().state(), pb::UpdateStatus::COMPLETED);
+  ASSERT_EQ(world_.Running("web").size(), 1u);
+  EXPECT_NE(world_.Running("web")[0]->id, old_);
 }
 
 TEST_P(CrowdedUpdateTest, StopFirstNeedsNoMoreRoom) {
@@ -82,21 +90,18 @@ INSTANTIATE_TEST_SUITE_P(
                                  port.set_publish_mode(pb::PortConfig::HOST);
                                  port.set_target_port(80);
                                  port.set_published_port(80);
-                               },
-                               "host-mode port already in use on 1 node"},
+                               }},
                     Bottleneck{"MostOnANode",
                                [](pb::ServiceSpec& spec) {
                                  spec.mutable_task()->mutable_placement()->set_max_replicas(1);
-                               },
-                               "max replicas per node limit exceed"},
+                               }},
                     Bottleneck{"Cpu",
                                [](pb::ServiceSpec& spec) {
                                  spec.mutable_task()
                                      ->mutable_resources()
                                      ->mutable_reservations()
                                      ->set_nano_cpus(1'000'000'000);
-                               },
-                               "insufficient resources on 1 node"}),
+                               }}),
     [](const auto& info) { return std::string(info.param.name); });
 
 }  // namespace

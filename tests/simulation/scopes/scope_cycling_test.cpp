@@ -59,9 +59,9 @@ class ScopeCyclingTest : public testing::TestWithParam<RigFactory> {
     config::LoadResult loaded = config::Load(
         "plugins: {control: [{use: controlapi}], components: [{use: orchestrator}, "
         "{use: scheduler}, {use: allocator}, {use: keymanager}, {use: rolemanager}, "
-        "{use: gossip}, {use: logbroker}, {use: volumes}]}\n",
-        "test.yaml", {{"--executor", "plugins.executor", "sim"}},
-        [this](std::string_view name, const std::vector<std::string>& path) {
+        "{use: gossip}, {use: logbroker}, {use: volumes}], executor: [{use: sim}], "
+        "network: {use: none}}\n",
+        "test.yaml", {}, [this](std::string_view name, const std::vector<std::string>& path) {
           return registry_.Load(name, path);
         });
     for (const std::string& error : loaded.errors) ADD_FAILURE() << error;

@@ -19,6 +19,24 @@ bool Succeeded(const Finished& finished) {
   return finished.code == 0;
 }
 
+// Adds `key: value` to the map `plugins`, unless the YAML text has that key. The text is edited
+// instead of parsed, because some tests give a faulty one.
+void AddPluginSection(std::string& yaml, const std::string& key, const std::string& value) {
+  if (yaml.contains(" " + key + ":") || yaml.contains("{" + key + ":")) return;
+  const std::string entry = key + ": " + value;
+  const std::string flow = "plugins: {";
+  const std::string block = "plugins:\n";
+  // Keys such as csi_plugins end alike, so only the beginning of a line counts.
+  const std::string lines = "\n" + yaml;
+  if (const std::size_t at = lines.find("\n" + flow); at != std::string::npos) {
+    yaml.insert(at + flow.size(), entry + ", ");
+  } else if (const std::size_t line = lines.find("\n" + block); line != std::string::npos) {
+    yaml.insert(line + block.size(), "  " + entry + "\n");
+  } else {
+    yaml += "\n" + block + "  " + entry + "\n";
+  }
+}
+
 }  // namespace
 
 Words operator+(Words first, const Words& second) {
@@ -94,44 +112,57 @@ void TestNode::End() {
   process_->Wait();
 }
 
-bool TestNode::Start(const Words& flags) {
-  if (config_.empty()) return Run(flags);
-  WriteText(folder_ / "swarmd.yaml", config_);
-  return Run(Words{"--config", folder_ / "swarmd.yaml"} + flags);
+bool TestNode::Start(const Words& flags) { return StartAndInit(config_, flags); }
+bool TestNode::StartWithConfig(const std::string& yaml) { return StartAndInit(yaml, {}); }
+
+bool TestNode::StartAndInit(const std::string& yaml, const Words& flags) {
+  const bool is_new = !has_run_;
+  const Outcome outcome = Run(yaml, flags);
+  if (outcome == Outcome::kOutside && is_new) return Succeeded(Swarmctl(socket(), {"init"}));
+  return outcome == Outcome::kReady;
 }
 
-bool TestNode::StartWithConfig(const std::string& yaml) {
-  WriteText(folder_ / "swarmd.yaml", yaml);
-  return Run({"--config", folder_ / "swarmd.yaml"});
+std::string TestNode::Complete(std::string yaml) const {
+  AddPluginSection(yaml, "executor", "[{use: process, default: true}]");
+  if (host_.empty()) {
+    AddPluginSection(yaml, "network", "{use: none}");
+    AddPluginSection(yaml, "control",
+                     R"([{use: defaults}, {use: webview, listen: "127.0.0.1:0"}])");
+  }
+  if (!omits_version_ && !("\n" + yaml).contains("\nversion: ")) yaml += "\nversion: 3\n";
+  return yaml;
 }
 
-bool TestNode::Run(const Words& flags) {
+TestNode::Outcome TestNode::Run(const std::string& yaml, const Words& flags) {
+  const std::string file = folder_ / "swarmd.yaml";
+  WriteText(file, Complete(yaml));
   const std::size_t from = log().size();
   Words argv = host_ + prefix_;
-  argv.insert(argv.end(), {BuildDirectory() + "/bin/swarmd", "--state-dir", state(),
-                           "--listen-control-api", socket(), "--listen-remote-api", address_});
+  argv.insert(argv.end(),
+              {BuildDirectory() + "/bin/swarmd", "--config", file, "--state-dir", state(),
+               "--listen-control-api", socket(), "--listen-remote-api", address_});
   if (!name_.empty()) argv.insert(argv.end(), {"--hostname", name_});
   process_ = std::make_unique<Process>(argv + flags, log_path());
   const auto says = [&](const char* text) { return log().find(text, from) != std::string::npos; };
-  return Eventually([&] { return says("node is ready") || says("waiting ") || !running(); }, 60s) &&
-         running() && says("node is ready");
+  Eventually([&] { return says("node is ready") || says("waiting ") || !running(); }, 60s);
+  if (!running()) return Outcome::kNotReady;
+  has_run_ = true;
+  if (says("node is ready")) return Outcome::kReady;
+  return says("waiting to be told which cluster") ? Outcome::kOutside : Outcome::kNotReady;
 }
 
 bool TestNode::Launch(const Words& flags) {
-  Start(flags);
+  Run(config_, flags);
   return running();
 }
 
 bool TestNode::CreateCluster() {
-  if (!HasVersion()) return StartAsEntered();
-  return (running() || Launch(entry_flags_)) && Succeeded(Ctl({"init"}));
+  return (running() || Launch(entry_flags_)) && Succeeded(Swarmctl(socket(), {"init"}));
 }
 
 bool TestNode::Join(const std::string& address, const std::string& token) {
-  if (HasVersion())
-    return (running() || Launch(entry_flags_)) && Succeeded(Ctl({"join", address, token}));
-  join_flags_ = {"--join-addr", address, "--join-token", token};
-  return StartAsEntered();
+  return (running() || Launch(entry_flags_)) &&
+         Succeeded(Swarmctl(socket(), {"join", address, token}));
 }
 
 bool TestNode::Stop() {

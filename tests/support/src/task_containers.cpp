@@ -8,7 +8,6 @@ NodeOptions ContainerNode(const Words& engine_flags) {
   return {.engine = true,
           .executor = R"({use: docker, default: true, engine: "$ENGINE", pull: missing, )"
                       R"(payload_dir: "$PAYLOAD", reconnect_maximum: 1s, call_timeout: 5s})",
-          .plugins = {"control: [{use: controlapi}, {use: dockerapi}]"},
           .engine_flags = engine_flags};
 }
 

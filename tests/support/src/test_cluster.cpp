@@ -23,11 +23,9 @@ void ReplaceAll(std::string& text, const std::string& name, const std::string& v
 
 std::string ConfigOf(const NodeOptions& options) {
   std::string executor = options.executor;
-  // Always name an executor, because the executor `auto` would look for the machine's own engine.
-  if (executor.empty()) {
-    executor = options.engine ? R"({use: docker, default: true, engine: "$ENGINE", pull: missing, )"
-                                R"(payload_dir: "$PAYLOAD"})"
-                              : "{use: process, default: true}";
+  if (executor.empty() && options.engine) {
+    executor = R"({use: docker, default: true, engine: "$ENGINE", pull: missing, )"
+               R"(payload_dir: "$PAYLOAD"})";
   }
   Words plugins = options.plugins;
   const auto add = [&](const std::string& key, const std::string& value) {
@@ -36,13 +34,13 @@ std::string ConfigOf(const NodeOptions& options) {
       plugins.push_back(key + ": " + value);
   };
   add("path", "[" + BuildDirectory() + "/plugins]");
-  add("executor", "[" + executor + "]");
-  if (options.engine) add("control", R"([{use: controlapi}, {use: dockerapi, engine: "$ENGINE"}])");
-  if (options.host == Host::kLoopback || options.host == Host::kBesideEngines)
-    add("network", "{use: none}");
+  if (!executor.empty()) add("executor", "[" + executor + "]");
+  if (options.engine) {
+    add("control", R"([{use: defaults}, {use: dockerapi, engine: "$ENGINE"}, )"
+                   R"({use: webview, listen: "127.0.0.1:0"}])");
+  }
 
-  std::string yaml = options.version2 ? "version: 2\n" : "";
-  if (options.version3) yaml = "version: 3\n";
+  std::string yaml;
   for (const std::string& line : options.yaml) yaml.append(line).append("\n");
   yaml += "plugins:\n";
   for (const std::string& line : plugins) yaml.append("  ").append(line).append("\n");

@@ -107,7 +107,7 @@ MEMORY = Stage("memory", "a few unit suites under AddressSanitizer, with the com
                (build("memory", "memory_suites"),),
                (Selection("memory", frozenset(["memory"]), sanitizer_options()),))
 SIDE_BY_SIDE = (*BY_NAME, MEMORY)
-LINT = Stage("lint", "clang-tidy, flake8 and mypy", (DEV,), of_dev("lint"))
+LINT = Stage("lint", "clang-tidy, flake8, mypy, shellcheck and ESLint", (DEV,), of_dev("lint"))
 QUICKSTART = Stage("quickstart", "./quickstart", (PROGRAMS,), of_dev("quickstart"))
 CI = (*SIDE_BY_SIDE, QUICKSTART, LINT)
 ALL = (
@@ -116,6 +116,8 @@ ALL = (
     sanitizer_stage("tsan", "ThreadSanitizer, also for a real swarmd under clients"),
     Stage("lint-all", "the stage lint, also on the files that are as in the last release", (DEV,),
           (Selection("dev", frozenset(["lint"]), {"SWARM_TIDY_ALL": "1"}),)),
+    Stage("slow", "the slow cases of etcd, external executors, Docker Engines, cluster volumes and scale",
+          (PROGRAMS,), of_dev("slow")),
     Stage("newer-engine", "a newer Docker Engine, alone and beside Debian's",
           (DEV, Step("fetch-engine", (("tools/newer-engine",),))), of_dev("newer-engine")),
     Stage("other-etcd", "the newest and the oldest etcd that Debian has",

@@ -1,5 +1,5 @@
-// The only place that recognises message texts of SwarmKit, gRPC, Docker Engines and our older
-// releases. These peers send no Cause with an error, so only its text tells what happened.
+// The only place that recognises message texts of SwarmKit, gRPC and Docker Engines. These peers
+// send no Cause with an error, so only its text tells what happened.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -12,10 +12,10 @@
 namespace swarm::foreign {
 
 // Derives the cause of an error that arrived without a cause. The message may quote a user's text,
-// so do not use this for errors of this release.
+// so do not use this for errors of swarmd.
 Cause CauseOfText(Code code, std::string_view message);
 // Like CauseOfText, but only for the few messages that a user's text cannot imitate. It is safe for
-// errors of this release, whose plugins may create these errors without a cause.
+// errors of swarmd, whose plugins may create these errors without a cause.
 Cause ImpliedCause(Code code, std::string_view message);
 
 // Known wordings in other programs' messages. The function Says looks for one of them in a text.
@@ -30,13 +30,11 @@ enum class Phrase : std::uint8_t {
   kEngineLacksImage,
   kEngineNamesImage,
   kEngineNamesNetwork,
-  kImageUnavailable,  // in the error of a rejected task, from a node of any release
+  kImageUnavailable,  // in the error of a rejected task, from swarmd or an engine
   kProgramMissing,    // in a task's error; from crun, runc or an engine
   kUnhealthy,         // in the error of a task that its health check has ended
   kPullBegins,
   kLayerComplete,
-  kProxyWarning,   // sent by the gateway of an older release
-  kAddressEvent,   // a rollout's event with a service's address, from a leader of release 0.4.0
   kCannotEncrypt,  // a leader refuses the session of this node
 };
 
@@ -44,8 +42,6 @@ bool Says(std::string_view text, Phrase phrase);
 
 // Whether an error with Cause::kNodeRemoved is about this node, and not about a forwarding manager.
 bool NamesRemovedNode(std::string_view message, std::string_view node_id);
-// Whether a warning of the gateway of an older release is about this secret.
-bool WarnsOfSecret(std::string_view warning, std::string_view secret_name);
 // SwarmKit ends a stream of logs with a warning if some nodes were unreachable. Returns the
 // warning's text, or "" for any other error.
 std::string_view WarningAtEndOfLogs(std::string_view message);

@@ -5,7 +5,7 @@
 
 namespace swarm::base {
 
-// Docker Engines and releases before 0.5.0 do not send it. Managers forward it to the leader.
+// Docker Engines do not send it. Managers forward it to the leader.
 inline constexpr std::string_view kReleaseKey = "swarm-release";
 
 }  // namespace swarm::base

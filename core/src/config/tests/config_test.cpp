@@ -44,12 +44,12 @@ class ConfigTest : public testing::Test {
     return config.plugins.front();
   }
 
-  // The executors in order, the default one with a star, on a machine that chooses docker.
-  std::string Executors(const std::string& list, const std::vector<Override>& overrides = {}) {
-    const std::string text =
-        "version: 2\n" + (list.empty() ? "" : "plugins: {executor: " + list + "}");
+  // The executors in order, the default one with a star, on a machine that chooses `chosen`.
+  std::string Executors(const std::string& list, const std::vector<Override>& overrides = {},
+                        const std::string& chosen = "docker") {
+    const std::string text = list.empty() ? "" : "plugins: {executor: " + list + "}";
     const LoadResult result = Load(text, "f.yaml", overrides, plugins_.find(),
-                                   [](const std::string&) { return std::string("docker"); });
+                                   [&](const std::string&, bool) { return chosen; });
     std::string out = result.errors.empty() ? "" : result.errors.front();
     for (const auto& plugin : result.config.plugins) {
       if (plugin.section == "executor") out += plugin.name + (plugin.is_default ? "* " : " ");
@@ -70,24 +70,21 @@ TEST_F(ConfigTest, EmptyFileIsTheBuiltInManager) {
   EXPECT_EQ(config.log.level, "info");
   EXPECT_THAT(
       Names(config),
-      ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent", "process",
-                  "controlapi", "dockerapi", "orchestrator", "scheduler", "allocator", "keymanager",
-                  "rolemanager", "gossip", "logbroker", "volumes", "engine-pool", "access",
-                  "admission-http", "audit", "backup", "task-streams", "usage", "local-volumes",
-                  "notify", "releases", "schedules", "autoscaler", "image-updates", "rebalancer"));
-  EXPECT_TRUE(Plugin(config, "process").is_default);
+      ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent", "oci", "process",
+                  "network-overlay", "controlapi", "dockerapi", "webview", "orchestrator",
+                  "scheduler", "allocator", "keymanager", "rolemanager", "gossip", "logbroker",
+                  "volumes", "engine-pool", "access", "admission-http", "audit", "backup",
+                  "task-streams", "usage", "local-volumes", "notify", "releases", "schedules",
+                  "autoscaler", "image-updates", "rebalancer", "images", "gateway"));
+  EXPECT_TRUE(Plugin(config, "oci").is_default);
   EXPECT_STREQ(Plugin(config, "process").descriptor->name, "executor-process");
+  EXPECT_TRUE(Plugin(config, "network-overlay").settings.GetBool("optional"));
+  EXPECT_TRUE(Plugin(config, "rebalancer").settings.GetBool("only_labelled"));
 }
 
-TEST_F(ConfigTest, TheControlSocketAcceptsPlaintextFromVersion3On) {
-  const std::string plugins =
-      "plugins: {executor: [{use: process, default: true}], network: {use: none}, components: "
-      "[]}\n";
-  EXPECT_FALSE(Good("").listen.control.plaintext);
-  EXPECT_FALSE(Good(plugins + "version: 2").listen.control.plaintext);
-  EXPECT_TRUE(Good(plugins + "version: 3").listen.control.plaintext);
-  EXPECT_FALSE(
-      Good(plugins + "version: 3\nlisten: {control: {plaintext: false}}").listen.control.plaintext);
+TEST_F(ConfigTest, TheControlSocketAcceptsPlaintextUnlessTheFileForbidsIt) {
+  EXPECT_TRUE(Good("").listen.control.plaintext);
+  EXPECT_FALSE(Good("listen: {control: {plaintext: false}}").listen.control.plaintext);
 }
 
 TEST_F(ConfigTest, AnAddedPluginGoesIntoTheSectionOfItsRole) {
@@ -97,7 +94,7 @@ TEST_F(ConfigTest, AnAddedPluginGoesIntoTheSectionOfItsRole) {
   const LoadResult sim = load("executor-sim", "cpus: 8");
   ASSERT_THAT(sim.errors, IsEmpty());
   EXPECT_EQ(Plugin(sim.config, "sim").settings.GetInteger("cpus"), 8);
-  EXPECT_TRUE(Plugin(sim.config, "process").is_default);
+  EXPECT_TRUE(Plugin(sim.config, "oci").is_default);
   // A plugin that runs already only gets the settings.
   const LoadResult scheduler = load("scheduler", "max_per_node: 3");
   EXPECT_EQ(Names(scheduler.config), Names(Good("")));
@@ -164,16 +161,17 @@ plugins:
 TEST_F(ConfigTest, SectionsLeftOutAreTheBuiltInOnes) {
   const NodeConfig config = Good("plugins: {consensus: {use: raft}, components: []}\n");
   EXPECT_THAT(Names(config), ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent",
-                                         "process", "controlapi", "dockerapi"));
+                                         "oci", "process", "network-overlay", "controlapi",
+                                         "dockerapi", "webview", "images"));
 }
 
-TEST_F(ConfigTest, ANodeHasNetworksOnlyIfItsFileNamesThem) {
+TEST_F(ConfigTest, ANodeHasNetworksUnlessItsFileSaysNone) {
   const auto networks = [](const NodeConfig& config) {
     return std::count_if(config.plugins.begin(), config.plugins.end(), [](const auto& plugin) {
       return std::string_view(plugin.descriptor->name) == "network-overlay";
     });
   };
-  EXPECT_EQ(networks(Good("")), 0);
+  EXPECT_EQ(networks(Good("")), 1);
   EXPECT_EQ(networks(Good("plugins: {network: {use: none}}\n")), 0);
   EXPECT_EQ(networks(Good("plugins: {network: {use: overlay}}\n")), 1);
 }
@@ -203,9 +201,9 @@ TEST_F(ConfigTest, DefaultsAmongExecutorsLeaveTheFilesOwnChoice) {
   const NodeConfig marked =
       Good("plugins: {executor: [{use: defaults}, {use: sim, default: true}]}\n");
   EXPECT_TRUE(Plugin(marked, "sim").is_default);
-  EXPECT_FALSE(Plugin(marked, "process").is_default);
+  EXPECT_FALSE(Plugin(marked, "oci").is_default);
   const NodeConfig unmarked = Good("plugins: {executor: [{use: defaults}, {use: sim}]}\n");
-  EXPECT_TRUE(Plugin(unmarked, "process").is_default);
+  EXPECT_TRUE(Plugin(unmarked, "oci").is_default);
 }
 
 TEST_F(ConfigTest, FlagReachesAnEntryThatDefaultsStandFor) {
@@ -217,13 +215,6 @@ TEST_F(ConfigTest, FlagReachesAnEntryThatDefaultsStandFor) {
 TEST_F(ConfigTest, NoneLeavesASinglePluginOut) {
   const NodeConfig config = Good("plugins: {ca: {use: none}, components: []}\n");
   EXPECT_THAT(Names(config), testing::Not(testing::Contains("ca")));
-}
-
-TEST_F(ConfigTest, ProxyMayBeOfEitherVersion) {
-  for (const std::string name : {"proxy-raft", "proxy-old"}) {
-    const NodeConfig config = Good("plugins: {proxy: {use: " + name + "}}\n");
-    EXPECT_EQ(Plugin(config, name).section, "proxy");
-  }
 }
 
 TEST_F(ConfigTest, FirstExecutorIsTheDefault) {
@@ -297,39 +288,41 @@ TEST_F(ConfigTest, FlagOfAKeyNobodyHasIsAnErrorUnlessForgiven) {
   EXPECT_THAT(LoadText("", {override}).errors, IsEmpty());
 }
 
-TEST_F(ConfigTest, VersionTwoAddsContainersNetworksAndImages) {
-  const NodeConfig old = Good(BuiltInConfig());
-  const NodeConfig config = Good("version: 2");
-  EXPECT_EQ(old.version, 1);
-  EXPECT_EQ(config.version, 2);
-  std::vector<std::string> expected = Names(old);
-  expected.insert(expected.end(), {"oci", "network-overlay", "images", "gateway", "webview"});
-  EXPECT_THAT(Names(config), testing::UnorderedElementsAreArray(expected));
-  EXPECT_TRUE(Plugin(config, "network-overlay").settings.GetBool("optional"));
-  const NodeConfig more =
-      Good("version: 2\nplugins: {components: [{use: defaults}], executor: []}");
-  EXPECT_THAT(Names(more), testing::IsSupersetOf({"images", "scheduler"}));
-}
-
-TEST_F(ConfigTest, AutomationWaitsForTheDefaultsOfTheClusterUnlessTheFileNamesIt) {
-  for (const std::string version : {"", "version: 2\n", "version: 3\n"}) {
-    const NodeConfig config =
-        Good(version + "plugins: {components: [{use: defaults}, {use: schedules}]}");
-    EXPECT_THAT(Names(config), testing::Contains("schedules").Times(1));
-    EXPECT_EQ(Plugin(config, "schedules").settings.GetInteger("min_defaults"), 1);
-    EXPECT_EQ(Plugin(config, "autoscaler").settings.GetInteger("min_defaults"), 3);
+TEST_F(ConfigTest, TheVersionOnlyDecidesWhetherANewNodeCreatesACluster) {
+  for (const auto& [text, creates] :
+       {std::pair("", true), std::pair("version: 1", true), std::pair("version: 2", false),
+        std::pair("version: 3", false)}) {
+    const NodeConfig config = Good(text);
+    EXPECT_EQ(config.creates_cluster_by_default, creates) << text;
+    EXPECT_EQ(Names(config), Names(Good(""))) << text;
   }
 }
 
 TEST_F(ConfigTest, AnyOtherVersionIsRefused) {
-  for (const std::string version : {"1", "4", "two", "2.0", "[2]", ""}) {
+  for (const std::string version : {"0", "4", "two", "2.0", "[2]", ""}) {
     EXPECT_THAT(LoadText("version: " + version).errors,
-                ElementsAre(HasSubstr("version: this swarmd knows only versions 2 and 3, got ")))
+                ElementsAre(HasSubstr("version: expected 1, 2 or 3, got ")))
         << version;
   }
 }
 
-TEST_F(ConfigTest, ProcessIsTheDefaultOfVersionTwoOnlyIfAskedFor) {
+TEST_F(ConfigTest, AFileThatRelease050PrintedStillLoads) {
+  const NodeConfig config = Good(R"(
+version: 3
+plugins:
+  components:
+    - use: schedules
+      min_defaults: 3
+    - use: rebalancer
+      min_defaults: 3
+      only_labelled: true
+)");
+  EXPECT_TRUE(Plugin(config, "rebalancer").settings.GetBool("only_labelled"));
+  const AddedPlugin added = {"autoscaler", "added.yaml", "min_defaults: 1"};
+  EXPECT_THAT(Load("", "f.yaml", {}, plugins_.find(), nullptr, {added}).errors, IsEmpty());
+}
+
+TEST_F(ConfigTest, ProcessIsTheDefaultOnlyIfAskedFor) {
   EXPECT_EQ(Executors(""), "docker* process ");
   EXPECT_EQ(Executors("[{use: process}, {use: defaults}]"), "process docker* ");
   EXPECT_EQ(Executors("[{use: defaults}, {use: docker, engine: x}]"), "process docker* ");
@@ -340,12 +333,21 @@ TEST_F(ConfigTest, ProcessIsTheDefaultOfVersionTwoOnlyIfAskedFor) {
   EXPECT_THAT(Executors("[{use: auto, engine: x}]"), HasSubstr("unknown key \"engine\""));
 }
 
+TEST_F(ConfigTest, ANodeThatRanProcessesKeepsItsDefaultAndGainsContainers) {
+  const auto executors = [this](const std::string& list) { return Executors(list, {}, "process"); };
+  EXPECT_EQ(executors(""), "process* oci ");
+  EXPECT_EQ(executors("[{use: auto}]"), "process* oci ");
+  EXPECT_EQ(executors("[{use: defaults}, {use: sim}]"), "process* sim oci ");
+  EXPECT_EQ(executors("[{use: defaults}, {use: docker}]"), "process* docker ");
+  EXPECT_EQ(executors("[{use: docker}, {use: defaults}]"), "docker* process ");
+}
+
 TEST_F(ConfigTest, AutoIsChosenForTheStateFolderAndTakesFlags) {
-  const auto choose = [](const std::string& state_dir) -> Result<std::string> {
+  const auto choose = [](const std::string& state_dir, bool) -> Result<std::string> {
     if (state_dir == "/flag") return std::string("docker");
     return Status(Code::kInvalidArgument, "asked for " + state_dir);
   };
-  const std::string text = "version: 2\nnode: {state_dir: /file}";
+  const std::string text = "node: {state_dir: /file}";
   EXPECT_THAT(Load(text, "f.yaml", {}, plugins_.find(), choose).errors,
               ElementsAre(HasSubstr("plugins.executor.auto: asked for /file")));
   const LoadResult result = Load(text, "f.yaml",
@@ -356,39 +358,36 @@ TEST_F(ConfigTest, AutoIsChosenForTheStateFolderAndTakesFlags) {
   EXPECT_EQ(Plugin(result.config, "docker").settings.GetString("engine"), "x");
 }
 
-TEST_F(ConfigTest, OciBringsItsImagesInEveryVersion) {
-  for (const char* text : {"", "version: 2", "plugins: {components: }"}) {
+TEST_F(ConfigTest, OciBringsItsImages) {
+  for (const char* text : {"", "plugins: {components: }"}) {
     EXPECT_THAT(Names(Good(text, {{"--executor", "plugins.executor", "oci"}})),
                 testing::Contains("images").Times(1))
         << text;
   }
 }
 
-TEST_F(ConfigTest, DockerApiGetsTheEngineOfTheExecutorInVersionTwo) {
-  const auto engine = [this](const std::string& version, const std::string& executor,
-                             const std::string& api) {
-    const NodeConfig config = Good(version + "plugins: {executor: [{use: " + executor +
+TEST_F(ConfigTest, DockerApiGetsTheEngineOfTheExecutor) {
+  const auto engine = [this](const std::string& executor, const std::string& api) {
+    const NodeConfig config = Good("plugins: {executor: [{use: " + executor +
                                    "}], control: [{use: dockerapi" + api + "}]}");
     return Plugin(config, "dockerapi").settings.GetString("engine");
   };
-  const std::string two = "version: 2\n";
   const std::string docker = "docker, engine: 'unix:///a'";
-  EXPECT_EQ(engine(two, docker, ""), "unix:///a");
-  EXPECT_EQ(engine(two, docker, ", engine: auto"), "unix:///a");
-  EXPECT_EQ(engine(two, "docker", ""), "unix:///var/run/docker.sock");
-  EXPECT_EQ(engine(two, docker, ", engine: ''"), "");
-  EXPECT_EQ(engine(two, docker, ", engine: 'unix:///b'"), "unix:///b");
-  EXPECT_EQ(engine(two, "docker, engine: 'tcp://far:2376'", ""), "auto");
-  EXPECT_EQ(engine(two, "process", ""), "auto");
-  EXPECT_EQ(engine("", docker, ""), "auto");
+  EXPECT_EQ(engine(docker, ""), "unix:///a");
+  EXPECT_EQ(engine(docker, ", engine: auto"), "unix:///a");
+  EXPECT_EQ(engine("docker", ""), "unix:///var/run/docker.sock");
+  EXPECT_EQ(engine(docker, ", engine: ''"), "");
+  EXPECT_EQ(engine(docker, ", engine: 'unix:///b'"), "unix:///b");
+  EXPECT_EQ(engine("docker, engine: 'tcp://far:2376'", ""), "auto");
+  EXPECT_EQ(engine("process", ""), "auto");
 }
 
 TEST_F(ConfigTest, PrintedDefaultLoadsToTheDefaults) {
   const Result<std::string> printed = PrintDefault(plugins_.find(), plugins_.all());
   ASSERT_TRUE(printed.ok()) << printed.status();
   const NodeConfig from_print = Good(*printed);
-  const NodeConfig built_in = Good("version: 2");
-  EXPECT_EQ(from_print.version, 3);
+  const NodeConfig built_in = Good("");
+  EXPECT_FALSE(from_print.creates_cluster_by_default);
   EXPECT_EQ(Names(from_print), Names(built_in));
   EXPECT_EQ(from_print.node.state_dir, built_in.node.state_dir);
   EXPECT_EQ(from_print.listen.control.mode, built_in.listen.control.mode);

@@ -19,7 +19,6 @@ class FakePlugins {
     Add("paxos", "consensus/1", kRaft);
     Add("store", "store/1", {});
     Add("proxy-raft", "proxy/2", {});
-    Add("proxy-old", "proxy/1", {});
     Add("dispatcher", "dispatcher/1", {});
     Add("ca", "identity/1", {});
     Add("agent", "agent/1", {});
@@ -97,7 +96,6 @@ class FakePlugins {
       {"dry_run", SettingType::kBool, "false", "Decide and do nothing."},
   };
   static constexpr SettingDescriptor kAutomation[] = {
-      {"min_defaults", SettingType::kInteger, "1", "From which defaults on it acts.", 1, 3},
       {"only_labelled", SettingType::kBool, "false", "Whether it needs a label."},
   };
   static constexpr SettingDescriptor kVault[] = {

@@ -29,11 +29,11 @@ class PlanTest : public testing::Test {
 };
 
 TEST_F(PlanTest, ProvidersComeBeforeUsersElseAsConfigured) {
-  fakes_.Add("api", "control/1", Scope::kManager, "store/1, proxy/1");
+  fakes_.Add("api", "control/1", Scope::kManager, "store/1, proxy/2");
   fakes_.Add("store", "store/1", Scope::kManager, "consensus/1");
   fakes_.Add("metrics", "component/1", Scope::kManager);
   fakes_.Add("raft", "consensus/1", Scope::kManager);
-  fakes_.Add("proxy", "proxy/1", Scope::kManager, "consensus/1");
+  fakes_.Add("proxy", "proxy/2", Scope::kManager, "consensus/1");
   EXPECT_THAT(Order(Scope::kManager), ElementsAre("metrics", "raft", "store", "proxy", "api"));
 }
 
@@ -78,23 +78,10 @@ TEST_F(PlanTest, OtherVersionOfARoleIsAGap) {
                                     "plugin store provides store/1"));
 }
 
-TEST_F(PlanTest, ProxyOfTheNewerVersionStartsBeforeUsersOfTheOlder) {
-  fakes_.Add("api", "control/1", Scope::kManager, "proxy/1");
-  fakes_.Add("proxy", "proxy/2", Scope::kManager);
-  EXPECT_THAT(Order(Scope::kManager), ElementsAre("proxy", "api"));
-}
-
-TEST_F(PlanTest, ProxyOfTheOlderVersionIsNoneOfTheNewer) {
-  fakes_.Add("api", "control/1", Scope::kManager, "proxy/2");
-  fakes_.Add("proxy", "proxy/1", Scope::kManager);
-  EXPECT_THAT(Errors(), ElementsAre("f.yaml:1:1: plugin api (scope manager) requires proxy/2, but "
-                                    "plugin proxy provides proxy/1"));
-}
-
 TEST_F(PlanTest, NodeHasOneProxyOfWhateverVersion) {
-  fakes_.Add("old", "proxy/1", Scope::kManager);
-  fakes_.Add("new", "proxy/2", Scope::kManager);
-  EXPECT_THAT(Errors(), ElementsAre("f.yaml:2:1: plugin new provides proxy/2, which plugin old "
+  fakes_.Add("old", "proxy/2", Scope::kManager);
+  fakes_.Add("new", "proxy/3", Scope::kManager);
+  EXPECT_THAT(Errors(), ElementsAre("f.yaml:2:1: plugin new provides proxy/3, which plugin old "
                                     "(f.yaml:1:1) provides already; a node has one proxy"));
 }
 

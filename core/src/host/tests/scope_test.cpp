@@ -274,19 +274,6 @@ TEST_F(ScopeTest, LeaderSeesManagerAndNode) {
     EXPECT_TRUE(StopAndWait(*scope));
 }
 
-// Its interface is another, so a pointer to it would be used wrongly.
-TEST_F(ScopeTest, ProxyIsFoundByItsOwnVersionOnly) {
-  fakes_.Add("api", "control/1", Scope::kManager, "proxy/1");
-  fakes_.Add("proxy", "proxy/2", Scope::kManager);
-  world_.behaviour["api"].on_create = [](InstanceContext& context) {
-    EXPECT_EQ(context.Find("proxy/1"), nullptr);
-    EXPECT_NE(context.Find("proxy/2"), nullptr);
-  };
-  ScopeRunner& manager = MakeHost().manager();
-  ASSERT_EQ(StartAndWait(manager), Status::Ok());
-  EXPECT_TRUE(StopAndWait(manager));
-}
-
 TEST_F(ScopeTest, FindAllFollowsTheConfiguration) {
   fakes_.Add("late", "control/1", Scope::kManager, "x/1");
   fakes_.Add("x", "x/1", Scope::kManager);

@@ -14,7 +14,6 @@ using testing::HasSubstr;
 class NodeAddressesTest : public testing::Test {
  protected:
   NodeAddressesTest() {
-    config_.version = 2;
     config_.node.state_dir = "/state";
     config_.listen.remote = "0.0.0.0:4242";
     EXPECT_TRUE(files().CreateDirectory("/state", 0700).ok());
@@ -50,12 +49,9 @@ TEST_F(NodeAddressesTest, TheListenAddressDefaultsToTheConfiguredPort) {
   EXPECT_THAT(Listen("lo:70000"), HasSubstr("the port"));
 }
 
-TEST_F(NodeAddressesTest, TheClientsDefaultPortAppliesOnlyWithDefaults2AndNoConfiguredAddress) {
+TEST_F(NodeAddressesTest, TheClientsDefaultPortAppliesOnlyWithoutAConfiguredAddress) {
   EXPECT_EQ(Listen("", 2377), "0.0.0.0:2377");
   EXPECT_EQ(Listen("lo", 2377), "127.0.0.1:2377");
-  config_.version = 1;
-  EXPECT_EQ(Listen("", 2377), "0.0.0.0:4242");
-  config_.version = 2;
   config_.listen.advertise = "192.0.2.1:4242";
   EXPECT_EQ(Listen("", 2377), "0.0.0.0:4242");
   EXPECT_THAT(Listen("0.0.0.0:5000"), HasSubstr("listen.advertise"));
@@ -76,9 +72,9 @@ TEST_F(NodeAddressesTest, SavedAddressesApplyUntilTheConfigurationChanges) {
   later.Load();
   EXPECT_EQ(later.listen() + " " + later.advertise() + " " + later.data_path(),
             "127.0.0.1:5000 203.0.113.9 127.0.0.1");
-  config_.listen.remote = "0.0.0.0:6000";
+  config_.listen.remote = "192.0.2.1:6000";
   later.Load();
-  EXPECT_EQ(later.listen(), "0.0.0.0:6000");
+  EXPECT_EQ(later.listen(), "192.0.2.1:6000");
 }
 
 TEST_F(NodeAddressesTest, TheDataPathIsOneIpAndDefaultsToALocalAdvertisedAddress) {
@@ -140,8 +136,7 @@ TEST_F(NodeAddressesTest, EditingTheFileReplacesAMissingDataPathAddress) {
   EXPECT_EQ(addresses.data_path(), "127.0.0.1");
 }
 
-TEST_F(NodeAddressesTest, AChangedListenRemoteReplacesOnlyThePortWithDefaults3) {
-  config_.version = 3;
+TEST_F(NodeAddressesTest, AChangedListenRemoteReplacesOnlyThePort) {
   NodeAddresses addresses(files(), config_, {});
   addresses.Use(ListenAt("lo"));
   ASSERT_EQ(addresses.Save(), Status::Ok());
@@ -151,7 +146,6 @@ TEST_F(NodeAddressesTest, AChangedListenRemoteReplacesOnlyThePortWithDefaults3) 
 }
 
 TEST_F(NodeAddressesTest, AnEditedLocalAddressMustAlsoBePresent) {
-  config_.version = 3;
   for (const char* first : {"lo", "127.0.0.1"}) {
     NodeAddresses addresses(files(), config_, {});
     const auto advertise = [&addresses](const char* address) {

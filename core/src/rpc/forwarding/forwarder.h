@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "rpc/proxy.h"
 #include "swarm/export.h"
 #include "swarm/network.h"
 #include "swarm/proxy.h"

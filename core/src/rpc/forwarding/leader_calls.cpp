@@ -3,20 +3,16 @@
 namespace swarm::rpc {
 
 LeaderCalls::LeaderCalls(RouterImpl& router, Runtime& runtime, Network& network)
-    : router_(router), runtime_(runtime), network_(network), guard_(network) {
+    : router_(router), runtime_(runtime), network_(network) {
   router_.UseBarrier(barrier_);
 }
 LeaderCalls::~LeaderCalls() { End(); }
 
-void LeaderCalls::Begin(RouteFinder* finder, Proxy* proxy) {
+void LeaderCalls::Begin(RouteFinder* finder) {
   End();
-  if (finder != nullptr) {
-    forwarder_ = std::make_unique<Forwarder>(runtime_, network_, *finder);
-    router_.SetProxy(forwarder_.get());
-  } else if (proxy != nullptr) {
-    guard_.SetProxy(proxy);
-    router_.SetProxy(&guard_);
-  }
+  if (finder == nullptr) return;
+  forwarder_ = std::make_unique<Forwarder>(runtime_, network_, *finder);
+  router_.SetProxy(forwarder_.get());
 }
 
 void LeaderCalls::Refuse() {

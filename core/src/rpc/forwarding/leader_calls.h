@@ -3,7 +3,6 @@
 
 #include <memory>
 
-#include "rpc/forwarding/caller_guard.h"
 #include "rpc/forwarding/forwarder.h"
 #include "rpc/read_barrier.h"
 #include "rpc/router.h"
@@ -21,13 +20,9 @@ class SWARM_EXPORT LeaderCalls {
   LeaderCalls(RouterImpl& router, Runtime& runtime, Network& network);
   ~LeaderCalls();
 
-  // Returns the Network that plugins of proxy/1 must use (see CallerGuard).
-  Network& guarded_network() { return guard_; }
-
-  // From now on, either `finder` chooses the route of calls, or `proxy` forwards them itself. Pass
-  // null for the role that the configured plugin lacks. If both are null, this manager answers all
+  // From now on, `finder` chooses the route of calls. If it is null, this manager answers all
   // calls.
-  void Begin(RouteFinder* finder, Proxy* proxy);
+  void Begin(RouteFinder* finder);
   // Returns the barrier that holds reads until a majority confirms the leader. Refuse and End
   // detach it from the store and the consensus.
   ReadBarrier& barrier() { return barrier_; }
@@ -36,14 +31,13 @@ class SWARM_EXPORT LeaderCalls {
   // [blocking] Like End, but if there is a `finder`, calls are refused until End, with an error
   // that makes other managers try the next leader.
   void Refuse();
-  // [blocking] Stops using the finder and the proxy, which may then be destroyed. Idempotent.
+  // [blocking] Stops using the finder, which may then be destroyed. Idempotent.
   void End();
 
  private:
   RouterImpl& router_;
   Runtime& runtime_;
   Network& network_;
-  CallerGuard guard_;
   ReadBarrier barrier_{runtime_};
   std::unique_ptr<Forwarder> forwarder_;
 };

@@ -64,8 +64,8 @@ bool NeverArrived(const Status& outcome) {
 }
 
 // If another manager has forwarded the call, the error must make that manager retry at the next
-// leader. Our earlier releases retry if they get the error of CheckNotForwarded, and a Docker
-// Engine retries if an error contains "is closing". So this error combines the two.
+// leader. A swarmd retries if it gets the error of CheckNotForwarded, and a Docker Engine
+// retries if an error contains "is closing". So this error combines the two.
 Status ManagerStops(const CallContext& call) {
   const Status second_hop = CheckNotForwarded(call.metadata());
   if (second_hop.ok()) return {Code::kUnavailable, kStoppingMessage};

@@ -1,6 +1,5 @@
 // Tests with a leader and a follower. When a client calls the follower, the leader must see the
-// client's true identity, with every kind of proxy plugin. Above all, no client may be mistaken for
-// the forwarding manager.
+// client's true identity. Above all, no client may be mistaken for the forwarding manager.
 #include "rpc/forwarding/leader_calls.h"
 
 #include <gtest/gtest.h>
@@ -30,45 +29,7 @@ class ToTheLeader final : public RouteFinder {
   Route Find(const CallContext&) noexcept override { return Route::To("m2", kLeaderAddress); }
 };
 
-// A plugin of the role proxy/1. It forwards every call, and either omits the caller or names it as
-// SwarmKit's managers do.
-class ForwardingPlugin final : public Proxy {
- public:
-  ForwardingPlugin(Network& network, bool names_callers) : names_callers_(names_callers) {
-    channel_ = *network.Dial(kLeaderAddress, {});
-  }
-
-  void Unary(CallContextPtr context, Payload request, UnaryReply reply,
-             std::shared_ptr<UnaryHandler>) noexcept override {
-    channel_->Call(context->method(), Options(*context), std::move(request), std::move(reply));
-  }
-  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler>) noexcept override {
-    auto leader = channel_->Open(stream->context()->method(), Options(*stream->context()));
-    leader->Read([stream, leader](const Result<std::optional<Payload>>& message) {
-      stream->Finish(message.status());
-    });
-  }
-
- private:
-  CallOptions Options(const CallContext& context) const {
-    CallOptions options;
-    options.metadata = {{"redirect", context.remote_address()}};
-    if (!names_callers_ || context.listener() == Listener::kLocal) return options;
-    const Identity caller = context.caller().value_or(Identity());
-    options.metadata.merge(Metadata{{"forwarded_cert", "true"},
-                                    {"forwarded_cert_cn", caller.node_id},
-                                    {"forwarded_cert_org", caller.organization}});
-    for (const auto& role : caller.roles) options.metadata.emplace("forwarded_cert_ou", role);
-    return options;
-  }
-
-  const bool names_callers_;
-  std::shared_ptr<Channel> channel_;
-};
-
-enum class Plugin : unsigned char { kRoutes, kNamesCallers, kNamesNobody };
-
-class LeaderCallsTest : public testing::TestWithParam<Plugin> {
+class LeaderCallsTest : public testing::Test {
  protected:
   // Records the caller as the leader sees it.
   class CallerRecorder final : public UnaryHandler, public StreamHandler {
@@ -96,12 +57,7 @@ class LeaderCallsTest : public testing::TestWithParam<Plugin> {
                                   std::shared_ptr<CallTarget>(std::shared_ptr<void>(), &leader_));
     issue_ = *leader_.Register(kIssueCertificate, std::shared_ptr<UnaryHandler>(recorder_));
     session_ = *leader_.Register(kSession, std::shared_ptr<StreamHandler>(recorder_));
-    if (GetParam() == Plugin::kRoutes) {
-      calls_.Begin(&routes_, nullptr);
-    } else {
-      plugin_.emplace(calls_.guarded_network(), GetParam() == Plugin::kNamesCallers);
-      calls_.Begin(nullptr, &*plugin_);
-    }
+    calls_.Begin(&routes_);
   }
   ~LeaderCallsTest() override { calls_.End(); }
 
@@ -127,21 +83,20 @@ class LeaderCallsTest : public testing::TestWithParam<Plugin> {
   std::unique_ptr<Registration> session_;
   ToTheLeader routes_;
   LeaderCalls calls_{forwarder_, here_.runtime(), *manager_network_};
-  std::optional<ForwardingPlugin> plugin_;
 };
 
-TEST_P(LeaderCallsTest, ARequestWithoutACertificateStaysAnonymous) {
+TEST_F(LeaderCallsTest, ARequestWithoutACertificateStaysAnonymous) {
   EXPECT_EQ(CallerOf({}), "nobody");
   EXPECT_EQ(CallerOf({}, Payload()), "nobody") << "an empty request too";
 }
 
-TEST_P(LeaderCallsTest, TheLeaderSeesTheWorkerAsCallerOfACall) {
+TEST_F(LeaderCallsTest, TheLeaderSeesTheWorkerAsCallerOfACall) {
   FakeCall call;
   call.peer = kWorker;
   EXPECT_EQ(CallerOf(call), "w1");
 }
 
-TEST_P(LeaderCallsTest, TheLeaderSeesTheWorkerAsCallerOfAStream) {
+TEST_F(LeaderCallsTest, TheLeaderSeesTheWorkerAsCallerOfAStream) {
   FakeCall call;
   call.method = kSession;
   call.peer = kWorker;
@@ -152,30 +107,21 @@ TEST_P(LeaderCallsTest, TheLeaderSeesTheWorkerAsCallerOfAStream) {
   EXPECT_EQ(recorder_->caller, "w1");
 }
 
-TEST_P(LeaderCallsTest, TheLeaderSeesTheFollowerAsCallerOfALocalCall) {
+TEST_F(LeaderCallsTest, TheLeaderSeesTheFollowerAsCallerOfALocalCall) {
   FakeCall call;
   call.listener = Listener::kLocal;
   call.address = "@";
   EXPECT_EQ(CallerOf(call), "m1");
 }
 
-TEST_P(LeaderCallsTest, WithoutAPluginThisManagerAnswers) {
+TEST_F(LeaderCallsTest, WithoutAPluginThisManagerAnswers) {
   calls_.End();
   const auto registered =
       forwarder_.Register(kIssueCertificate, std::shared_ptr<UnaryHandler>(recorder_));
   ASSERT_TRUE(registered.ok());
-  calls_.Begin(nullptr, nullptr);
+  calls_.Begin(nullptr);
   EXPECT_EQ(CallerOf({}), "nobody");
 }
-
-INSTANTIATE_TEST_SUITE_P(Plugins, LeaderCallsTest,
-                         testing::Values(Plugin::kRoutes, Plugin::kNamesCallers,
-                                         Plugin::kNamesNobody),
-                         [](const testing::TestParamInfo<Plugin>& info) {
-                           if (info.param == Plugin::kRoutes) return "Routes";
-                           return info.param == Plugin::kNamesCallers ? "NamesCallers"
-                                                                      : "NamesNobody";
-                         });
 
 }  // namespace
 }  // namespace swarm::rpc

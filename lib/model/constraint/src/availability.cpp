@@ -45,7 +45,7 @@ bool IsStranded(const Task& task, const pb::Node& node) {
   const bool once =
       task.spec->has_restart() && task.spec->restart().condition() == pb::RestartPolicy::NONE;
   if (global && once) return false;
-  const ExecutorNeed need(*task.spec, task.service_annotations.get(), false);
+  const ExecutorNeed need(*task.spec, task.service_annotations.get());
   return OutageOf(node.description(), need.name()).has_value();
 }
 

@@ -9,10 +9,9 @@
 namespace swarm::constraint {
 
 Eligibility::Eligibility(const pb::Service& service, const Reader& reader)
-    : executor_(service.spec().task(), &service.spec().annotations(),
-                defaults::ClusterRequiresImages(reader)) {
+    : executor_(service.spec().task(), &service.spec().annotations()) {
   auto parsed = Parse(service.spec().task().placement().constraints());
-  // Invalid constraints are ignored: an older manager may have accepted them.
+  // Invalid constraints are ignored: the store may hold them from an earlier release.
   if (parsed.ok()) constraints_ = *std::move(parsed);
   for (const auto& config : service.spec().task().networks()) {
     const auto network = reader.Get<pb::Network>(config.target());

@@ -7,6 +7,7 @@
 #include "base/status_text.h"
 #include "base/strings.h"
 #include "domains/label.h"
+#include "peers/peers.h"
 #include "privileges/allowance.h"
 #include "privileges/labels.h"
 #include "privileges/network_mode.h"
@@ -52,17 +53,10 @@ std::string ShownName(std::string_view name) {
 std::optional<std::vector<std::string>> AllowedBy(const LabelMap& labels,
                                                   const std::string& executors,
                                                   const std::string& executor) {
-  const std::string first = executors.substr(0, executors.find(','));
-  const std::string& name = executor.empty() ? first : executor;
-  if (const std::string* list = FindLabel(labels, privileges::kAllowedByLabel + ("." + name)))
-    return base::Split(*list, ',');
-  // A node of release 0.4 lists only the kinds of permission, and only for its default executor.
-  if (name != first || (name != "oci" && name != "docker")) return std::nullopt;
-  std::vector<std::string> kinds;
-  for (const std::string kind : {"privileged", "device", "gpus"}) {
-    if (FindLabel(labels, "swarm.allow." + kind) != nullptr) kinds.push_back(kind + "*");
-  }
-  return kinds;
+  const std::string name = executor.empty() ? executors.substr(0, executors.find(',')) : executor;
+  const std::string* list = FindLabel(labels, privileges::kAllowedByLabel + ("." + name));
+  if (list == nullptr) return std::nullopt;
+  return base::Split(*list, ',');
 }
 
 }  // namespace
@@ -73,8 +67,7 @@ bool IgnoresImages(const pb::Node& node) {
          HasLabel(engine.labels(), "swarm.images", "ignored");
 }
 
-ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service,
-                           bool images_required) {
+ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service) {
   const pb::ContainerSpec& container = spec.container();
   // A service's label overrides a container's label.
   const auto label = [&](std::string_view key) {
@@ -110,13 +103,14 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
     }
   }
   has_command_ = !container.command().empty() || !container.args().empty();
-  needs_images_ = spec.has_container() && name_.empty() && (images_required || !has_command_);
+  needs_images_ = spec.has_container() && name_.empty();
 }
 
 ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
   if (needs_images_ && IgnoresImages(node)) return Lack::kImages;
   if (!is_particular() || !node.description().has_engine()) return Lack::kNone;
-  if ((no_network_ || has_domain_) && defaults::PredatesDefaults(node)) return Lack::kExecutor;
+  if ((no_network_ || has_domain_) && peers::IsDockerEngine(node.description()))
+    return Lack::kExecutor;
   const pb::EngineDescription& engine = node.description().engine();
   const std::string* listed = FindLabel(engine.labels(), kExecutorsLabel);
   // Docker Engines do not list their executors.
@@ -144,16 +138,15 @@ std::string ExecutorNeed::Advice(Lack lack) const {
   }
   if (lack == Lack::kImages) {
     return std::string(
-               "a default executor that runs images (set \"executor: [{use: oci, default: true}, "
-               "{use: process}]\" under plugins in the node's YAML file, or the same with docker; "
-               "to run as a process, the service needs ") +
+               "a default executor that runs images (on an upgraded node, remove the file "
+               "default-executor from its state folder and restart swarmd; otherwise change "
+               "plugins.executor in its YAML file. To run as a process, the service needs ") +
            (has_command_ ? "" : "a command and ") + "the label swarm.executor=process)";
   }
   if (no_network_ || has_domain_) {
-    return "a node with swarmd 0.3.0 or later" +
-           (name_.empty() ? "" : " and executor " + ShownName(name_)) +
-           (no_network_ ? " (other nodes would ignore swarm.network-mode=none)"
-                        : " (on other nodes, requests for its domain would not reach the task)");
+    return "a node that runs swarmd" + (name_.empty() ? "" : " with executor " + ShownName(name_)) +
+           (no_network_ ? " (Docker Engines would ignore swarm.network-mode=none)"
+                        : " (on Docker Engines, requests for its domain would not reach the task)");
   }
   if (name_.empty()) {
     return "a node that runs swarmd (Docker Engines would ignore the service's privileges, "
@@ -166,7 +159,7 @@ std::string ExecutorNeed::Advice(Lack lack) const {
 
 bool AwaitsDefaultExecutor(const Task& task) {
   return task.status.state == pb::ASSIGNED && task.spec &&
-         ExecutorNeed(*task.spec, task.service_annotations.get(), true).needs_images();
+         ExecutorNeed(*task.spec, task.service_annotations.get()).needs_images();
 }
 
 std::string DriverOf(const pb::Network& network) {

@@ -1,9 +1,10 @@
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
 #include "constraint/spread.h"
-#include "defaults/defaults.h"
 
 #include <gtest/gtest.h>
+
+#include "peers/peers.h"
 
 namespace swarm::constraint {
 namespace {
@@ -245,17 +246,16 @@ TEST(SpreadPathTest, HasTheValueOfEachLabelWhateverTheCaseOfItsKind) {
   EXPECT_EQ(SpreadPathOf(placement, node), (std::vector<std::string>{"z1", "r1", ""}));
 }
 
-TEST(ExecutorNeedTest, TheNetworkModeNoneNeedsANodeThatKnowsIt) {
+TEST(ExecutorNeedTest, TheNetworkModeNoneNeedsSwarmd) {
   pb::TaskSpec spec;
   (*spec.mutable_container()->mutable_labels())["swarm.network-mode"] = "none";
-  const ExecutorNeed need(spec, nullptr, false);
+  const ExecutorNeed need(spec, nullptr);
   pb::Node node = ANode();
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor) << "a Docker Engine";
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
   labels["swarm.executors"] = "oci";
-  labels[std::string(defaults::kAgentVersionLabel)] = "0.2.0";
-  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor);
-  labels[std::string(defaults::kAgentVersionLabel)] = "0.3.0";
+  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor) << "an Engine with that label";
+  labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
 }
 
@@ -266,15 +266,11 @@ TEST(ExecutorNeedTest, TheTasksExecutorMustAllowAllItsPrivileges) {
   (*service.mutable_labels())["swarm.devices"] = "/dev/kmsg:/dev/log";
   pb::Node node = ANode();
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
-  const auto lack = [&] { return ExecutorNeed({}, &service, false).LackOn(node); };
+  const auto lack = [&] { return ExecutorNeed({}, &service).LackOn(node); };
   labels["swarm.executors"] = "oci,docker";
-  labels["swarm.allow.privileged"] = "true";
-  EXPECT_EQ(lack(), Lack::kPermission) << "release 0.4, without devices";
-  labels["swarm.allow.device"] = "true";
-  EXPECT_EQ(lack(), Lack::kNone);
   labels["swarm.allow.by.oci"] = "privileged,device:/dev/tty*";
   EXPECT_EQ(lack(), Lack::kPermission);
-  EXPECT_NE(ExecutorNeed({}, &service, false)
+  EXPECT_NE(ExecutorNeed({}, &service)
                 .Advice(lack())
                 .find(R"(`allow: ["privileged", "device:/dev/kmsg"]`)"),
             std::string::npos);
@@ -286,22 +282,21 @@ TEST(ExecutorNeedTest, TheTasksExecutorMustAllowAllItsPrivileges) {
   EXPECT_EQ(lack(), Lack::kPermission);
 }
 
-TEST(ExecutorNeedTest, ADomainNeedsANodeThatKnowsIt) {
+TEST(ExecutorNeedTest, ADomainNeedsSwarmd) {
   pb::Annotations service;
   (*service.mutable_labels())["swarm.domain"] = "a.example:80";
-  const ExecutorNeed need({}, &service, false);
+  const ExecutorNeed need({}, &service);
   pb::Node node = ANode();
   EXPECT_EQ(need.Advice(need.LackOn(node)),
-            "a node with swarmd 0.3.0 or later (on other nodes, requests for its domain would not "
+            "a node that runs swarmd (on Docker Engines, requests for its domain would not "
             "reach the task)");
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
   labels["swarm.executors"] = "oci";
-  labels[std::string(defaults::kAgentVersionLabel)] = "0.2.0";
-  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor);
-  labels[std::string(defaults::kAgentVersionLabel)] = "0.3.0";
+  EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor) << "an Engine with that label";
+  labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
   (*service.mutable_labels())["swarm.domain"] = "no domain";
-  EXPECT_FALSE(ExecutorNeed({}, &service, false).is_particular());
+  EXPECT_FALSE(ExecutorNeed({}, &service).is_particular());
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/ip_address.h"
-#include "defaults/defaults.h"
 #include "network_report/labels.h"
+#include "peers/peers.h"
 
 namespace swarm::network_report {
 namespace {
@@ -23,20 +23,14 @@ std::optional<bool> SettingIn(const google::protobuf::Map<std::string, std::stri
 }
 
 // Returns why the node cannot encrypt, or "" if it can or has no overlay traffic.
-std::string ObstacleToEncryption(const pb::NodeDescription& description, bool is_manager) {
-  const auto& labels = description.engine().labels();
-  const std::string state = ValueIn(labels, kEncryptionLabel);
+std::string ObstacleToEncryption(const pb::NodeDescription& description) {
+  const std::string state = ValueIn(description.engine().labels(), kEncryptionLabel);
   if (state == kEncryptionOff || state == kEncryptionOn) return "";
   if (!state.empty()) return state;
-  const std::string release = ValueIn(labels, defaults::kAgentVersionLabel);
-  // While a manager of these releases leads, it does not tell new nodes to encrypt.
-  const bool is_old =
-      release.starts_with("0.2.") || release.starts_with("0.3.") || release.starts_with("0.4.");
-  if (is_old && (is_manager || CarriesOverlays(description)))
-    return "it runs swarmd " + release + "; upgrade it to 0.5.0 or later";
   if (!CarriesOverlays(description)) return "";
-  return release.empty() ? "it is a Docker Engine, which encrypts only single networks"
-                         : "its network plugin is not network-overlay";
+  return peers::IsDockerEngine(description)
+             ? "it is a Docker Engine, which encrypts only single networks"
+             : "its network plugin is not network-overlay";
 }
 
 }  // namespace
@@ -58,17 +52,12 @@ void SetEncryptionSetting(std::optional<bool> setting, pb::Node* node) {
       setting.value_or(false) ? "true" : "false";
 }
 
-Status CheckCanEncrypt(const pb::NodeDescription& description, bool is_manager) {
-  const std::string obstacle = ObstacleToEncryption(description, is_manager);
+Status CheckCanEncrypt(const pb::NodeDescription& description) {
+  const std::string obstacle = ObstacleToEncryption(description);
   if (obstacle.empty()) return Status::Ok();
   // Nodes recognise the refusal by these words: see foreign::Phrase::kCannotEncrypt.
   return {Code::kFailedPrecondition,
           "node " + description.hostname() + " cannot encrypt its overlay traffic: " + obstacle};
-}
-
-Status CheckCanEncrypt(const pb::Node& node) {
-  return CheckCanEncrypt(node.description(),
-                         node.role() == pb::MANAGER || node.spec().desired_role() == pb::MANAGER);
 }
 
 bool HasEncryptedOption(const pb::NetworkSpec& spec) {

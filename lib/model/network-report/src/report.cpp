@@ -42,12 +42,7 @@ bool GossipsOnlyOnLoopback(const Node& node) {
   return HasLabel(node, kMembersLabel) && IsOwnMachine(LabelOf(node, kMembersLabel));
 }
 
-// Whether the node has measured its paths. Nodes of older releases lack kTriedLabel, so they count
-// as having measured as soon as they have kFaultsLabel.
-bool HasMeasured(const Node& node) {
-  return HasLabel(node, kTriedLabel) ? !LabelOf(node, kTriedLabel).empty()
-                                     : HasLabel(node, kFaultsLabel);
-}
+bool HasMeasured(const Node& node) { return !LabelOf(node, kTriedLabel).empty(); }
 
 const std::string& NameOf(const Node& node) { return node.description().hostname(); }
 
@@ -151,11 +146,7 @@ class ReportBuilder {
     }
     ReadResults(node);
     if (report_.alone) return;
-    if (!HasMeasured(node) || !report_.has_ingress) {
-      NoteUnmeasured(node);
-    } else if (!HasLabel(node, kTriedLabel)) {
-      NoteUntested(node, " runs only a part of the checks; upgrade its swarmd");
-    }
+    if (!HasMeasured(node) || !report_.has_ingress) NoteUnmeasured(node);
   }
 
   void ReadProblems(const Node& node) {

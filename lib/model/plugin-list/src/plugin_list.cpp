@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "defaults/defaults.h"
+#include "peers/peers.h"
 
 namespace swarm::plugin_list {
 namespace {
@@ -74,12 +74,11 @@ std::string LabelOf(const base::NodePlugins& node, std::string_view release) {
 std::optional<List> Of(const pb::Node& node) {
   const auto& labels = node.description().engine().labels();
   const auto label = labels.find(kLabel);
-  const auto release = labels.find(std::string(defaults::kAgentVersionLabel));
-  if (label == labels.end() || release == labels.end()) return std::nullopt;
+  if (label == labels.end() || !peers::RunsSwarmd(node.description())) return std::nullopt;
   const std::string_view text = label->second;
   const std::size_t split = text.find(';');
   if (split == std::string_view::npos || text.size() > kLongestLabel) return std::nullopt;
-  List list{Sanitized(release->second), {}};
+  List list{Sanitized(peers::ReleaseOf(node.description())), {}};
   Read(text.substr(split + 1), true, list);
   Read(text.substr(0, split), false, list);
   return list;

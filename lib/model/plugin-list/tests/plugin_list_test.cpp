@@ -43,9 +43,9 @@ TEST(PluginListTest, TheLabelOmitsDuplicatesAndVersionsEqualToSwarmds) {
               ElementsAre("executor-external", "house-rules 1.2", "odd 1_2_3___", "raft"));
 }
 
-TEST(PluginListTest, EnginesAndEarlierReleasesHaveNoList) {
+TEST(PluginListTest, EnginesAndInvalidLabelsGiveNoList) {
   EXPECT_FALSE(Of(pb::Node()));
-  EXPECT_FALSE(Of(NodeWith("old", "", "0.2.0")));
+  EXPECT_FALSE(Of(NodeWith("silent", "")));
   EXPECT_FALSE(Of(NodeWith("engine", "raft;", "")));
   EXPECT_FALSE(Of(NodeWith("huge", std::string(100'000, 'x') + ";")));
 }
@@ -53,7 +53,7 @@ TEST(PluginListTest, EnginesAndEarlierReleasesHaveNoList) {
 TEST(PluginListTest, DifferencesIgnoreExecutorsWorkersAndManagersWithoutAList) {
   EXPECT_THAT(
       Differences({NodeWith("a", "raft;executor-oci"), NodeWith("b", "raft;executor-docker"),
-                   NodeWith("old", "", "0.2.0"), NodeWith("w", "x;", "0.4.0", pb::WORKER)}),
+                   NodeWith("engine", "", ""), NodeWith("w", "x;", "0.4.0", pb::WORKER)}),
       IsEmpty());
 }
 

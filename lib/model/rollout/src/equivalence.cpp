@@ -11,6 +11,7 @@
 
 #include "base/ip_address.h"
 #include "kit/caller.h"
+#include "peers/previous_release.h"
 #include "privileges/labels.h"
 #include "registry/reference.h"
 #include "rollout/node_labels.h"
@@ -160,6 +161,7 @@ bool SameMeaning(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
 }
 
 void AlignWithStored(const pb::ServiceSpec& stored, pb::ServiceSpec* wanted) {
+  peers::KeepMigratedExecutor(stored, wanted);
   wanted->mutable_task()->set_force_update(stored.task().force_update());
   const pb::ServiceSpec before = Canonical(stored);
   const pb::ServiceSpec after = Canonical(*wanted);

@@ -123,13 +123,13 @@ void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, S
   }
 }
 
-// Plans a service that the target release does not have. It is removed, unless the plan lists it as
-// spared (left unchanged).
+// Plans a service that the target release does not have. It is removed, unless it runs only once.
 void PlanExtraService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
   // Spare migrations: if they were removed, the next deployment would run them again.
-  if (jobs::RunsOnce(service.spec()) || facts.completed.contains(service.id()))
+  if (jobs::RunsOnce(service.spec()) || facts.completed.contains(service.id())) {
     plan->spared[NameOf(service)] = kRunsOnce;
-  if (plan->spared.contains(NameOf(service))) return;
+    return;
+  }
   plan->orphans.push_back(&service);
   for (ServiceStep& step : plan->services) {
     if (step.action != Action::kNone && WriteSameData(step.spec, service.spec()))
@@ -207,7 +207,6 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
                   title + " was larger than 1 MiB, and so was not kept; deploy its files again");
   ServicePlan plan;
   plan.prune = true;
-  plan.spared = facts.spared;
   // Managers compare names without regard to case.
   std::map<std::string, const pb::Service*> stored;
   for (const pb::Service& service : facts.services)

@@ -66,6 +66,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.certificate", kElsewhere, kValue},
 
     {"swarm.image-updates.tried", kService},
+    {"swarm.executor.migrated", kService},
     {"swarm.mount:", kService},
     {"swarm.run-of", kService},
     {"swarm.pre-start", kContainer},
@@ -106,6 +107,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.network.problem."},
     {"swarm.overlay"},
     {"swarm.overlay.address"},
+    {"swarm.stored-in"},
     {"swarm.project-file", kPayload},
     {"swarm.version-of", kPayload},
     {"swarm.version-deployed", kPayload},

@@ -46,15 +46,10 @@ const OwnLabel* FindOwn(std::string_view key) {
   return nullptr;
 }
 
-// Returns the label's entry in `known`, or null. If several plugins read the label, returns the
-// entry that needs the oldest set of defaults.
-const Listed* FindListed(const LabelList& known, std::string_view key, Listed::Place place) {
-  const Listed* out = nullptr;
-  for (const Listed& one : known.labels()) {
-    if (one.place() != place || !CoversLabel(one.key(), key)) continue;
-    if (out == nullptr || one.min_defaults() < out->min_defaults()) out = &one;
-  }
-  return out;
+bool IsListed(const LabelList& known, std::string_view key, Listed::Place place) {
+  return std::ranges::any_of(known.labels(), [&](const Listed& one) {
+    return one.place() == place && CoversLabel(one.key(), key);
+  });
 }
 
 // A flag that is "false" needs no plugin, because it asks for the default behaviour.
@@ -134,21 +129,14 @@ class LabelJudge {
                          const LabelPlaceInfo& here) const {
     const OwnLabel* own = FindOwn(key);
     const bool own_here = own != nullptr && (own->places & here.bit) != 0;
-    const Listed* listed = FindListed(known_, key, here.place);
-    if (listed == nullptr && !own_here) return WhyUnknown(key, own, here);
+    const bool listed = IsListed(known_, key, here.place);
+    if (!listed && !own_here) return WhyUnknown(key, own, here);
     if (IsTurnedOff(own, value)) return "";
     if (own_here && own->kind == OwnLabel::kFlag && value != "true") {
       return " with this value; write true or false";
     }
     const std::string plugin(own_here ? own->plugin : "");
-    if (listed == nullptr) return WhyNotListed(plugin);
-    if (listed->min_defaults() > known_.defaults()) {
-      const std::string wanted = std::to_string(listed->min_defaults());
-      return ": the cluster has the defaults of version " + std::to_string(known_.defaults()) +
-             "; see what `swarmctl cluster update default --defaults " + wanted +
-             " --dry-run` says, and run it without --dry-run" +
-             (plugin.empty() ? "" : ", or " + HowToLoad(plugin));
-    }
+    if (!listed) return WhyNotListed(plugin);
     const std::string unfit = service_ != nullptr ? WhyUnfit(plugin, *service_) : "";
     return unfit.empty() ? "" : ": " + unfit;
   }
@@ -169,8 +157,8 @@ class LabelJudge {
       return " here: only swarmd and swarmctl write such a label; remove it";
     }
     for (const LabelPlaceInfo& other : kPlaces) {
-      const bool belongs = (own != nullptr && (own->places & other.bit) != 0) ||
-                           FindListed(known_, key, other.place) != nullptr;
+      const bool belongs =
+          (own != nullptr && (own->places & other.bit) != 0) || IsListed(known_, key, other.place);
       if (!belongs) continue;
       return " on " + std::string(here.noun) + ", only on " + std::string(other.noun) + "; use " +
              std::string(other.how);
@@ -245,20 +233,6 @@ std::vector<std::string> LabelWarnings(const pb::NodeSpec& spec, const LabelList
   LabelJudge judge(known, nullptr);
   judge.CheckLabels(spec.annotations().labels(), Listed::NODE);
   return judge.Warnings();
-}
-
-std::vector<std::string> LabelsThatBeginToAct(const pb::ServiceSpec& spec, const LabelList& known,
-                                              int defaults) {
-  std::vector<std::string> out;
-  for (const auto& [key, value] : spec.annotations().labels()) {
-    const Listed* listed = FindListed(known, key, Listed::SERVICE);
-    if (listed == nullptr || IsTurnedOff(FindOwn(key), value)) continue;
-    if (listed->min_defaults() > known.defaults() && listed->min_defaults() <= defaults) {
-      out.push_back(ShownLabel(key));
-    }
-  }
-  std::ranges::sort(out);
-  return out;
 }
 
 }  // namespace swarm::services

@@ -9,7 +9,6 @@
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
-#include "swarm/placement.h"
 
 namespace swarm::services {
 namespace {
@@ -17,9 +16,7 @@ namespace {
 using constraint::ExecutorNeed;
 using NodeList = std::vector<const pb::Node*>;
 
-ExecutorNeed NeedOf(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
-  return {spec.task(), &spec.annotations(), cluster.requires_images};
-}
+ExecutorNeed NeedOf(const pb::ServiceSpec& spec) { return {spec.task(), &spec.annotations()}; }
 
 // Returns the nodes that meet the constraints and are not drained. Nodes that are down or paused
 // count, because they will take tasks again.
@@ -57,35 +54,11 @@ std::set<std::string> NetworkDrivers(const pb::ServiceSpec& spec, const ClusterF
   return out;
 }
 
-// Returns a container executor that one of the nodes has, or "".
-std::string ContainerExecutorAmong(const NodeList& nodes) {
-  for (const char* name : {"oci", "docker"}) {
-    pb::Annotations asking;
-    (*asking.mutable_labels())[std::string(kExecutorLabel)] = name;
-    if (!WithExecutor(nodes, ExecutorNeed({}, &asking, false)).empty()) return name;
-  }
-  return "";
-}
-
-std::string IgnoredImageWarning(const pb::ServiceSpec& spec, const NodeList& ignoring,
-                                const NodeList& allowed) {
-  const std::string more =
-      ignoring.size() > 1 ? " and " + std::to_string(ignoring.size() - 1) + " more" : "";
-  const std::string executor = ContainerExecutorAmong(allowed);
-  return "the image " + spec.task().container().image() + " is ignored on node " +
-         ignoring.front()->description().hostname() + more +
-         ", where the command runs as a process of the machine. For a container, " +
-         (executor.empty() ? "set \"executor: [{use: oci, default: true}, {use: process}]\" under "
-                             "plugins in the node's YAML file, or the same with docker"
-                           : "give the service the label swarm.executor=" + executor) +
-         ". If you want a process, give it the label swarm.executor=process";
-}
-
-// Returns a warning if no allowed node has the service's executor or network drivers, or if a node
-// would ignore the image. Otherwise the warning's text is empty.
+// Returns a warning if no allowed node has the service's executor or network drivers. Otherwise the
+// warning's text is empty.
 PlacementWarning WarningAboutNodes(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
   const std::string nowhere = "no node can run it yet; missing: ";
-  const ExecutorNeed need = NeedOf(spec, cluster);
+  const ExecutorNeed need = NeedOf(spec);
   const NodeList allowed = AllowedNodes(spec, cluster);
   if (allowed.empty()) return {};
   NodeList nodes = WithExecutor(allowed, need);
@@ -94,9 +67,7 @@ PlacementWarning WarningAboutNodes(const pb::ServiceSpec& spec, const ClusterFac
     nodes = WithDriver(std::move(nodes), driver);
     if (nodes.empty()) return {nowhere + constraint::PluginAdvice("Network", driver), true};
   }
-  if (!need.name().empty() || !spec.task().has_container()) return {};
-  std::erase_if(nodes, [](const pb::Node* node) { return !constraint::IgnoresImages(*node); });
-  return {nodes.empty() ? "" : IgnoredImageWarning(spec, nodes, allowed)};
+  return {};
 }
 
 }  // namespace
@@ -108,7 +79,7 @@ std::vector<PlacementWarning> PlacementWarnings(const pb::ServiceSpec& spec,
   if (auto warning = WarningAboutNodes(spec, cluster); !warning.text.empty()) {
     out.push_back(std::move(warning));
   }
-  if (before != nullptr && NeedOf(*before, cluster).name() != NeedOf(spec, cluster).name() &&
+  if (before != nullptr && NeedOf(*before).name() != NeedOf(spec).name() &&
       google::protobuf::util::MessageDifferencer::Equivalent(before->task(), spec.task())) {
     out.push_back(
         {"running tasks stay with the executor that started them; to replace them, run swarmctl "
@@ -119,7 +90,7 @@ std::vector<PlacementWarning> PlacementWarnings(const pb::ServiceSpec& spec,
 }
 
 bool RunsOnlyWithoutOverlay(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
-  const ExecutorNeed need = NeedOf(spec, cluster);
+  const ExecutorNeed need = NeedOf(spec);
   const NodeList nodes = WithExecutor(AllowedNodes(spec, cluster), need);
   if (nodes.empty() || constraint::UsesIngress(spec)) return false;
   // If this returns true, the caller removes the service's network. A plain process would then

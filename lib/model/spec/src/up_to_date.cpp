@@ -57,8 +57,8 @@ bool FitsTask(const pb::TaskSpec& wanted, const Task& task, const pb::Node* node
 bool WaitsForAnotherExecutor(const pb::Service& service, const Task& task) {
   using constraint::ExecutorNeed;
   return task.status.state < pb::ASSIGNED &&
-         ExecutorNeed(*task.spec, task.service_annotations.get(), false) !=
-             ExecutorNeed(*task.spec, &service.spec().annotations(), false);
+         ExecutorNeed(*task.spec, task.service_annotations.get()) !=
+             ExecutorNeed(*task.spec, &service.spec().annotations());
 }
 
 bool IsAllocated(const Task& task) { return task.endpoint && task.status.state >= pb::PENDING; }
@@ -73,7 +73,7 @@ bool HasTargetsOfDomains(const pb::ServiceSpec& spec, const Task& task) {
   return std::ranges::equal(targets, mesh::MeshPortsOf(*task.endpoint), {}, {},
                             &mesh::MeshPorts::value_type::first) &&
          (targets.empty() ||
-          constraint::ExecutorNeed(*task.spec, task.service_annotations.get(), false).has_domain());
+          constraint::ExecutorNeed(*task.spec, task.service_annotations.get()).has_domain());
 }
 
 // Whether the task has the same mesh ports as its service. A leader that does not know mesh ports

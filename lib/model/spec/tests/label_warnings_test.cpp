@@ -19,15 +19,8 @@ class LabelWarningsTest : public testing::Test {
  protected:
   using Pairs = std::map<std::string, std::string>;
 
-  LabelWarningsTest() {
-    known_.set_defaults(3);
-    spec_.mutable_task()->mutable_container()->set_image("app");
-  }
-  void DeclareLabel(const std::string& key, int min_defaults = 1) {
-    auto* label = known_.add_labels();
-    label->set_key(key);
-    label->set_min_defaults(min_defaults);
-  }
+  LabelWarningsTest() { spec_.mutable_task()->mutable_container()->set_image("app"); }
+  void DeclareLabel(const std::string& key) { known_.add_labels()->set_key(key); }
   pb::ServiceSpec With(const Pairs& service, const Pairs& container = {}) const {
     pb::ServiceSpec spec = spec_;
     spec.mutable_annotations()->mutable_labels()->insert(service.begin(), service.end());
@@ -44,7 +37,7 @@ class LabelWarningsTest : public testing::Test {
 };
 
 TEST_F(LabelWarningsTest, EffectiveLabelsCauseNoWarning) {
-  DeclareLabel("swarm.schedule", 3);
+  DeclareLabel("swarm.schedule");
   DeclareLabel("swarm.mine.");
   EXPECT_EQ(WarningsFor({{"swarm.schedule", "@daily"},
                          {"swarm.mine.any", ""},
@@ -68,18 +61,6 @@ TEST_F(LabelWarningsTest, TheWarningNamesTheMissingPlugin) {
               testing::StartsWith("the labels swarm.autoscale.max, swarm.autoscale.min have no"));
   EXPECT_THAT(LabelWarnings(With({{"swarm.schedule", "@daily"}}), nullptr),
               testing::ElementsAre(HasSubstr("unless a swarmd with the plugin schedules leads")));
-}
-
-TEST_F(LabelWarningsTest, TheWarningNamesTheRequiredDefaults) {
-  DeclareLabel("swarm.schedule", 3);
-  DeclareLabel("swarm.image-updates", 3);
-  DeclareLabel("swarm.rebalance");
-  known_.set_defaults(2);
-  const Pairs labels = {
-      {"swarm.schedule", "@daily"}, {"swarm.image-updates", "false"}, {"swarm.rebalance", "true"}};
-  EXPECT_THAT(WarningsFor(labels), HasSubstr("--defaults 3"));
-  EXPECT_THAT(LabelsThatBeginToAct(With(labels), known_, 3),
-              testing::ElementsAre("swarm.schedule"));
 }
 
 TEST_F(LabelWarningsTest, TyposAndMisplacedLabelsGetAdvice) {

@@ -7,7 +7,6 @@
 namespace swarm::services {
 namespace {
 
-using testing::AllOf;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
@@ -47,36 +46,18 @@ class PlacementWarningsTest : public testing::Test {
   ClusterFacts cluster_;
 };
 
-TEST_F(PlacementWarningsTest, AnIgnoredImageCausesAWarningWithAdvice) {
-  AddNode("n1", "process");
-  EXPECT_THAT(Warnings(),
-              ElementsAre(AllOf(HasSubstr("the image nginx is ignored on node n1,"),
-                                HasSubstr("{use: oci, default: true}, {use: process}"))));
-  AddNode("n2", "process");
-  AddNode("n3", "docker");
-  EXPECT_THAT(Warnings(), ElementsAre(AllOf(HasSubstr("on node n1 and 1 more"),
-                                            HasSubstr("the label swarm.executor=docker"))));
-}
-
-TEST_F(PlacementWarningsTest, NoWarningUnlessAnImageIsIgnoredUnexpectedly) {
+TEST_F(PlacementWarningsTest, NoWarningIfOneNodeHasTheExecutor) {
   AddNode("n1", "process");
   AddNode("n2", "docker");
-  cluster_.requires_images = true;
   EXPECT_THAT(Warnings(), IsEmpty());
-  cluster_.requires_images = false;
-  spec_.mutable_task()->mutable_placement()->add_constraints("node.hostname == n2");
-  EXPECT_THAT(Warnings(), IsEmpty());
-  spec_.mutable_task()->clear_placement();
-  container().clear_args();
-  EXPECT_THAT(Warnings(), IsEmpty());
-  container().add_args("serve");
   SetExecutor("process");
   EXPECT_THAT(Warnings(), IsEmpty());
+  spec_.mutable_task()->mutable_placement()->add_constraints("node.hostname == n2");
+  EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: executor process")));
 }
 
 TEST_F(PlacementWarningsTest, NamesTheExecutorOrDriverThatNoNodeHas) {
   AddNode("n1", "process");
-  cluster_.requires_images = true;
   EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: a default executor that runs images")));
   SetExecutor("oci");
   EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: executor oci")));
@@ -99,7 +80,7 @@ TEST_F(PlacementWarningsTest, RunsWithoutOverlayOnlyAsAContainerAndIfNoNodeHasOv
   EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "the cluster has no nodes";
   AddNode("manager", "process");
   AddNode("engine", "docker");
-  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "the task could run as a process";
+  EXPECT_TRUE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "only the engine runs images";
   SetExecutor("process");
   EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_));
   SetExecutor("docker");

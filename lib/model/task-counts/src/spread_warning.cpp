@@ -1,7 +1,6 @@
 #include "task_counts/spread_warning.h"
 
 #include "constraint/eligibility.h"
-#include "defaults/defaults.h"
 #include "service_data/labels.h"
 #include "slots/standbys.h"
 
@@ -42,9 +41,7 @@ std::string SpreadWarning(const Verdict& verdict, const Tally& tally,
   const pb::ServiceSpec& spec = service.spec();
   if (verdict.state != State::kRunning || !spec.has_replicated() ||
       verdict.counts.running != verdict.counts.wanted || slots::NeverRestarts(spec.task()) ||
-      !tally.running().SharesANode(service.id()) ||
-      !slots::IsSilenceReversible(defaults::DefaultsOf(view)) ||
-      IsPlacedOnPurpose(spec, data, view))
+      !tally.running().SharesANode(service.id()) || IsPlacedOnPurpose(spec, data, view))
     return "";
   const constraint::Eligibility eligibility(service, view);
   std::string crowded;

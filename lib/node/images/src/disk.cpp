@@ -22,7 +22,13 @@ Status Disk::Open() {
             "the folder for images, \"" + folder_ + "\", is not an absolute path"};
   }
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(folder_, 0700));
-  SWARM_ASSIGN_OR_RETURN(lock_, files_.Open(Path("lock"), {OpenMode::kCreate, 0600, true}));
+  auto lock = files_.Open(Path("lock"), {OpenMode::kCreate, 0600, true});
+  if (lock.status().code() == Code::kFailedPrecondition) {
+    return {Code::kFailedPrecondition,
+            "another swarmd uses " + folder_ +
+                "\nhint: stop the other swarmd first, or use a separate state folder"};
+  }
+  SWARM_ASSIGN_OR_RETURN(lock_, std::move(lock));
   // The folders are private, because layers hold setuid programs that no user of the machine may
   // reach.
   for (const char* part : {"blobs", "images", "l", "layers", "leases", "names", "partial", "tmp"}) {

@@ -126,6 +126,14 @@ class DiskStore final : public Store {
     });
   }
 
+  std::optional<std::vector<std::string>> VolumesOf(
+      const std::string& task_id, const std::string& manifest) const noexcept override {
+    ImagePtr image = parts_.catalog.LeasedBy(task_id);
+    if (!image) image = parts_.catalog.Get(manifest);
+    if (!image) return std::nullopt;
+    return image->configuration.container.volumes;
+  }
+
   void Release(std::string_view task_id) noexcept override {
     if (!IsLeaseName(task_id)) return;
     std::string task(task_id);

@@ -58,8 +58,8 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
     fprintf(stderr, "usage: %s FOLDER < PLAN (started by swarmd, not by hand)\n", name);
     return 2;
   }
-  // A swarmd of an earlier release passes no lock.
-  const bool has_lock = fcntl(kLockDescriptor, F_SETFD, FD_CLOEXEC) == 0;
+  if (fcntl(kLockDescriptor, F_SETFD, FD_CLOEXEC) != 0) return Fail("lock");
+  const base::Fd lock(kLockDescriptor);
   close_range(kLockDescriptor + 1, ~0U, 0);
   umask(022);
   const std::string folder = argv[1];
@@ -71,8 +71,6 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   // This process holds secrets, so it must not dump core. The command is a separate program, and
   // dumps core as its limits allow.
   if (!plan->files.empty()) prctl(PR_SET_DUMPABLE, 0);
-  const base::Fd lock = has_lock ? base::Fd(kLockDescriptor) : OpenLock(folder);
-  if (!lock) return Fail("lock");
   if (!TakeLock(lock)) return kAlreadyStarted;
   for (const char* file : {"/pid", "/exit", "/error"}) {
     if (Exists(folder + file)) return kAlreadyStarted;

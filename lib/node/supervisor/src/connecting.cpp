@@ -19,7 +19,7 @@ std::int32_t ProcessController::NetworkHolder(const ProcessView& view) const {
 
 void ProcessController::ConnectAndAwait(const ProcessView& view) {
   if (!network_ || network_->connected() || !view.alive()) return Await(Then::kHealthy, view);
-  if (view.state == ProcessState::kUnconnected && core_->requires_all_networks()) {
+  if (view.state == ProcessState::kUnconnected) {
     if (const Status all = network_->Check(); !all.ok()) return OnConnected(all);
   }
   network_->Connect(NetworkHolder(view), Resume([this](const Result<ConnectedTask>& connected) {

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "supervisor/machine.h"
 #include "supervisor/process_controller.h"
 
@@ -97,7 +96,6 @@ void ExecutorBase::Describe(Function<void(Result<pb::NodeDescription>)> done) no
 }
 
 void ExecutorBase::Configure(const pb::Node& node) noexcept {
-  core_->set_requires_all_networks(defaults::FollowsCompose(defaults::DefaultsOf(node)));
   logger_.Debug("node configured", {{"node.id", node.id()}});
 }
 
@@ -106,6 +104,16 @@ Result<std::unique_ptr<Controller>> ExecutorBase::NewController(
   const std::string& id = task.id();
   if (id.empty() || id.contains('/') || id.front() == '.') {
     return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
+  }
+  // This runs before any operation of the task or its successor, and before the next volume list.
+  if (volumes::AdoptsSlotVolumes(task)) {
+    core_->loop()->Post([this, task = task] {
+      const Status adopted =
+          core_->volume_folders().AdoptAnonymousVolumes(task, PlannedMounts(task));
+      if (adopted.ok()) return;
+      logger_.Warn("A task's volumes cannot be given to its slot yet",
+                   {{"task.id", task.id()}, {"error", adopted.message()}});
+    });
   }
   auto controller = Control(task, std::move(dependencies));
   if (controller.ok()) return std::unique_ptr<Controller>(*std::move(controller));

@@ -401,7 +401,8 @@ void ProcessController::Settle(Then then, const ProcessView& view) {
       result = StepResult::Failed(connect_error_);
       break;
     case Then::kRemove:
-      result.status = folder_.Remove();
+      result.status = core_->volume_folders().FinishAdoptions(task_id_);
+      if (result.status.ok()) result.status = folder_.Remove();
       InspectProcess();
       break;
   }

@@ -3,9 +3,12 @@
 #include <fcntl.h>
 #include <google/protobuf/util/message_differencer.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
+#include <cstdio>
 #include <filesystem>
 #include <utility>
 
@@ -36,6 +39,17 @@ std::string AbsolutePath(const std::string& path) {
   return error ? path : whole;
 }
 
+// Neither function follows a link.
+bool IsTaken(const std::string& path) {
+  struct stat info{};
+  return lstat(path.c_str(), &info) == 0;
+}
+
+bool IsRealFolder(const std::string& path) {
+  struct stat info{};
+  return lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode);
+}
+
 }  // namespace
 
 VolumeFolders::VolumeFolders(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::Pump& pump,
@@ -44,7 +58,8 @@ VolumeFolders::VolumeFolders(Runtime& runtime, std::shared_ptr<Loop> loop, task_
       runtime_(runtime),
       rules_(rules),
       parent_(AbsolutePath(rules.state_dir + "/volumes")),
-      records_(rules.state_dir + "/volume-records") {}
+      records_(rules.state_dir + "/volume-records"),
+      adopted_(AbsolutePath(rules.state_dir + "/adopted-volumes")) {}
 
 void VolumeFolders::CleanUp() {
   const auto names = runtime_.files().List(parent_);
@@ -130,6 +145,7 @@ Status VolumeFolders::CreateFolder(const NodeVolume& volume) {
 }
 
 Status VolumeFolders::Mount(const NodeVolume& wanted, Plan* plan) {
+  SWARM_RETURN_IF_ERROR(FinishAdoptionOf(wanted.name()));
   Adopt(wanted);
   auto record = ReadRecord(wanted.name());
   if (record.status().code() == Code::kNotFound) return CreateFolder(wanted);
@@ -165,6 +181,79 @@ void VolumeFolders::Adopt(const NodeVolume& mounted) {
   // A full disk must not stop the task. The next task retries the write.
   if (!google::protobuf::util::MessageDifferencer::Equals(record, *before))
     (void)WriteRecord(record);
+}
+
+Status VolumeFolders::AdoptAnonymousVolumes(const pb::Task& task,
+                                            const std::vector<pb::Mount>& mounts) {
+  const std::string parent = rules_.state_dir + "/tasks/" + task.id() + "/volumes/";
+  const auto names = runtime_.files().List(parent);
+  if (!names.ok()) return names.status().code() == Code::kNotFound ? Status::Ok() : names.status();
+  // Include the mounts without a folder, because a crash may have interrupted their move.
+  std::size_t count = mounts.size();
+  for (const std::string& name : *names) {
+    std::size_t number = 0;
+    if (std::from_chars(name.data(), name.data() + name.size(), number).ec == std::errc())
+      count = std::max(count, number + 1);
+  }
+  for (std::size_t number = 0; number < count; ++number) {
+    const std::string name = std::to_string(number);
+    // The target of an image's VOLUME is unknown if the image is gone. Keep its files anyway.
+    const bool known = number < mounts.size();
+    pb::Mount mount = known ? mounts[number] : pb::Mount();
+    if (!known) {
+      mount.set_type(pb::Mount::VOLUME);
+      mount.set_target("/volume-" + name);
+    }
+    if (!mount.source().empty() || !volumes::IsPlainVolume(mount)) continue;
+    const NodeVolume volume = volumes::VolumeOf(volumes::WithSlotSource(task, mount));
+    adoptions_.push_back(
+        {task.id(), parent + name, known ? volume : volumes::SpareVolume(volume, task.id())});
+  }
+  return FinishAdoptions(task.id());
+}
+
+Status VolumeFolders::FinishAdoptions(const std::string& task_id) {
+  Status failure;
+  std::erase_if(adoptions_, [&](const Adoption& adoption) {
+    if (adoption.task_id != task_id) return false;
+    const Status moved = MoveIn(adoption);
+    if (!moved.ok()) failure = moved.WithContext("cannot keep volume " + adoption.volume.name());
+    return moved.ok();
+  });
+  return failure;
+}
+
+Status VolumeFolders::FinishAdoptionOf(const std::string& name) {
+  const auto found =
+      std::ranges::find(adoptions_, name, [](const Adoption& one) { return one.volume.name(); });
+  return found == adoptions_.end() ? Status::Ok() : FinishAdoptions(std::string(found->task_id));
+}
+
+// A rename does not disturb the running task, because its mount refers to the folder's inode. After
+// a crash at any step, another call completes the move.
+Status VolumeFolders::MoveIn(const Adoption& adoption) {
+  FileSystem& files = runtime_.files();
+  const auto& [task_id, folder, wanted] = adoption;
+  const NodeVolume volume =
+      IsTaken(PathOf(wanted.name())) ? volumes::SpareVolume(wanted, task_id) : wanted;
+  const std::string path = PathOf(volume.name());
+  const std::string elsewhere = AdoptedPathOf(volume.name());
+  SWARM_RETURN_IF_ERROR(files.CreateDirectory(parent_, 0700));
+  if (IsRealFolder(folder)) {
+    SWARM_RETURN_IF_ERROR(WriteFirstRecord(volume));
+    if (std::rename(folder.c_str(), path.c_str()) != 0) {
+      if (errno != EXDEV) return {Code::kUnknown, WithErrno("cannot move " + folder)};
+      SWARM_RETURN_IF_ERROR(files.CreateDirectory(adopted_, 0700));
+      SWARM_RETURN_IF_ERROR(files.Rename(folder, elsewhere));
+      SWARM_RETURN_IF_ERROR(files.SyncDirectory(adopted_));
+    }
+    // A start that is under way, or the program of an external executor, may still use the path.
+    std::error_code ignored;
+    std::filesystem::create_symlink(path, folder, ignored);
+  }
+  if (IsRealFolder(elsewhere) && !IsTaken(path) && symlink(elsewhere.c_str(), path.c_str()) != 0)
+    return {Code::kUnknown, WithErrno("cannot create the link " + path)};
+  return files.SyncDirectory(parent_);
 }
 
 void VolumeFolders::List(Listed done) {
@@ -213,6 +302,7 @@ Status VolumeFolders::RemoveFolder(const std::string& name) {
   SWARM_RETURN_IF_ERROR(files.SyncDirectory(parent_));
   Sweep(parent_);
   cache_.erase(name);
+  (void)files.RemoveAll(AdoptedPathOf(name));
   (void)files.Remove(RecordPathOf(name));
   for (const char* ending : {".lock", ".holders", ".users", volumes::kImageFilesEnding})
     (void)files.Remove(PathOf("." + name + ending));

@@ -44,6 +44,10 @@ bool HasSlotVolumes(const pb::Task& task) {
   return task.annotations().labels().contains(kSlotVolumesLabel);
 }
 
+bool AdoptsSlotVolumes(const pb::Task& task) {
+  return ValueIn(task.annotations().labels(), kSlotVolumesLabel) == kAdoptSlotVolumes;
+}
+
 bool IsBorrowed(const pb::Task& task, const std::string& folder) {
   return std::ranges::count(base::Split(ValueIn(task.annotations().labels(), kBorrowedLabel), '\n'),
                             folder) > 0;
@@ -94,6 +98,13 @@ NodeVolume VolumeOf(const pb::Mount& mount) {
   *volume.mutable_labels() = mount.volume_options().labels();
   TakeSlotFromLabels(&volume);
   return volume;
+}
+
+NodeVolume SpareVolume(const NodeVolume& taken, const std::string& task_id) {
+  NodeVolume spare;
+  spare.set_name(taken.name() + "-" + NamePart(task_id));
+  *spare.mutable_labels() = taken.labels();
+  return spare;
 }
 
 std::vector<BindFolder> BindFoldersOf(const pb::Task& task) {

@@ -7,7 +7,6 @@
 
 #include "admission/review.h"
 #include "audit/recorder.h"
-#include "defaults/defaults.h"
 #include "swarm/admission.h"
 
 namespace swarm::automation {
@@ -68,7 +67,6 @@ class Author::Write : public std::enable_shared_from_this<Write> {
  private:
   Status Transact(Transaction& tx) {
     change_.refusal = Status::Ok();
-    ignored_refusal_.clear();
     change_.before = tx.Get<pb::Service>(service_id_);
     SWARM_RETURN_IF_ERROR(fn_(tx));
     change_.after = tx.Get<pb::Service>(service_id_);
@@ -81,11 +79,7 @@ class Author::Write : public std::enable_shared_from_this<Write> {
     const ServiceRequest request{change_.after->spec(), &change_.before->spec(), nullptr, &store};
     for (Admission* provider : shared_->providers) {
       const Status verdict = provider->Check(request);
-      if (verdict.ok()) continue;
-      if (defaults::AdmitsAutomation(defaults::DefaultsOf(store))) {
-        return {Code::kPermissionDenied, verdict.message()};
-      }
-      ignored_refusal_ = verdict.message();
+      if (!verdict.ok()) return {Code::kPermissionDenied, verdict.message()};
     }
     return review_->Check("update", request.spec, request.stored, store);
   }
@@ -100,11 +94,6 @@ class Author::Write : public std::enable_shared_from_this<Write> {
       for (const std::string& warning : review_->TakeWarnings()) {
         context_.logger().Notice(warning, {{"service.id", service_id_}});
       }
-      if (!ignored_refusal_.empty()) {
-        context_.logger().Notice(
-            "with version 3 of the defaults, a plugin would have refused this change",
-            {{"service.id", service_id_}, {"reason", ignored_refusal_}});
-      }
       record = true;
     } else if (!status.ok() && status == change_.refusal) {
       record = shared_->IsNewRefusal(service_id_, status, context_.SteadyNow());
@@ -118,7 +107,6 @@ class Author::Write : public std::enable_shared_from_this<Write> {
   const std::string service_id_;
   audit::AutomaticChange change_;
   bool changed_ = false;
-  std::string ignored_refusal_;  // a plugin's refusal that is ignored under this cluster's defaults
   const std::shared_ptr<admission::Review> review_;
   TransactionFn fn_;
   Function<void(Status)> done_;

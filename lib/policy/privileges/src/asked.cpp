@@ -3,7 +3,6 @@
 #include <array>
 
 #include "base/strings.h"
-#include "defaults/defaults.h"
 #include "privileges/grant.h"
 #include "privileges/labels.h"
 #include "swarm/placement.h"
@@ -76,14 +75,8 @@ bool ChangesProfile(const pb::Privileges& privileges) {
          !selinux.type().empty() || !selinux.level().empty();
 }
 
-// Whether a command without the label swarm.executor may be scheduled on a node that runs it as a
-// plain process.
-bool AllowsUnlabelledProcesses(const Reader* objects) {
-  return objects != nullptr && !defaults::ClusterRequiresImages(*objects);
-}
-
 // Returns the executor that may run the tasks outside of a container, or "".
-std::string UnconfinedExecutor(const pb::ServiceSpec& spec, const Reader* objects) {
+std::string UnconfinedExecutor(const pb::ServiceSpec& spec) {
   // Docker Engines install such a task as a plugin of their own.
   if (spec.task().has_generic()) return "plugin";
   const pb::ContainerSpec& container = spec.task().container();
@@ -91,9 +84,7 @@ std::string UnconfinedExecutor(const pb::ServiceSpec& spec, const Reader* object
   const auto& labels =
       spec.annotations().labels().contains(key) ? spec.annotations().labels() : container.labels();
   const std::string name = labels.contains(key) ? labels.at(key) : "";
-  if (name == "oci" || name == "docker" || name == "sim") return "";
-  const bool has_command = !container.command().empty() || !container.args().empty();
-  return name.empty() && has_command && AllowsUnlabelledProcesses(objects) ? "process" : name;
+  return name == "oci" || name == "docker" || name == "sim" ? "" : name;
 }
 
 bool IsHostNetwork(const std::string& target, const Reader* objects) {
@@ -126,7 +117,7 @@ std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
   for (const pb::Mount& mount : container.mounts()) AddMount(mount, labelled, &out);
   if (UsesHostNetwork(spec, objects)) out.Add(Kind::kHostNetwork);
   if (ChangesProfile(container.privileges())) out.Add(Kind::kSecurityProfile);
-  if (const std::string executor = UnconfinedExecutor(spec, objects); !executor.empty())
+  if (const std::string executor = UnconfinedExecutor(spec); !executor.empty())
     out.Add(Kind::kExecutor, executor);
   // The options of all log drivers but these three can name sockets and files of the node.
   const pb::Driver& log = spec.task().log_driver();

@@ -257,34 +257,17 @@ TEST_F(AdmissionClusterTest, ALeaderWithoutThePluginRefusesAndLetsTheServerBeRem
   manager.GoodCtl(Creation("web"));
 }
 
-TEST_F(AdmissionClusterTest, TheFailurePoliciesApplyWhileADockerEngineLeads) {
+TEST_F(AdmissionClusterTest, ChangesThroughADockerEngineNeedAdmissionToo) {
   if (const auto reason = TestCluster::NoEngines()) GTEST_SKIP() << *reason;
   TestEngine& engine = cluster_.AddEngine();
   TestNode& manager =
       cluster_.AddNodeWith({.host = Host::kBesideEngines, .executor = "{use: sim}"});
   ASSERT_TRUE(cluster_.Enter(manager));
-  manager.GoodCtl({"admission", "add", "a-lenient", url_, "--on-failure", "allow"});
   manager.GoodCtl({"admission", "add", "strict", url_});
   ASSERT_TRUE(cluster_.Enter(engine));
   ASSERT_TRUE(cluster_.AwaitManagers(2));
   const Words too_many = {"service", "create", "-d", "--no-resolve-image", "--replicas=6", "a:1"};
   EXPECT_THAT(ErrorOf(engine.Docker(too_many)), HasSubstr("5 at most"));
-
-  const std::string id = manager.NodeId();
-  engine.GoodDocker({"node", "demote", id});
-  ASSERT_TRUE(
-      Eventually([&] { return manager.log().contains("certificate was renewed"); }, kElection));
-  ASSERT_TRUE(
-      Eventually([&] { return engine.Docker({"node", "promote", id}).code == 0; }, kElection));
-  ASSERT_TRUE(cluster_.AwaitManagers(2));
-  ASSERT_EQ(cluster_.Leader(), &engine);
-  const Words creation = Creation("web") + Words{"--replicas", "0"};
-  EXPECT_THAT(ErrorOf(manager.Ctl(creation)), HasSubstr("swarmctl admission rm strict"));
-  manager.GoodCtl({"admission", "rm", "strict"});
-  // This manager's copy of the store may be a moment behind.
-  Finished created;
-  ASSERT_TRUE(Eventually([&] { return (created = manager.Ctl(creation)).code == 0; }));
-  EXPECT_THAT(created.err, HasSubstr("a-lenient has not checked service web"));
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ constexpr EngineCommand kEngineCommands[] = {
      "load`, `docker tag` or `swarmctl image load`"},
     {"/images/search", "/search", "`docker search`", "Use the registry's web site"},
     {"/images/", "", "without the plugin `images`, an image command",
-     "Add that plugin to plugins.components, or set `version: 3`"},
+     "Add {use: images} to plugins.components"},
     {"/networks/", "", "changing the networks of a container",
      "Use `docker service update` with --network-add or --network-rm"},
     {"/plugins", "", "`docker plugin`", "`swarmd plugins` lists the plugins of this node"}};

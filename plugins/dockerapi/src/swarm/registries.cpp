@@ -7,13 +7,11 @@
 #include "api.h"
 #include "base/encoding.h"
 #include "base/json.h"
-#include "defaults/defaults.h"
 #include "http/bound.h"
 #include "images/stored_image.h"
 #include "json_message.h"
 #include "registry/transport.h"
 #include "swarm/bind.h"
-#include "swarm/cluster.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -40,25 +38,21 @@ std::unique_ptr<http::Transport> RegistryTransport(Runtime& runtime,
   return http::Bound(std::move(transport), ToLoop(loop));
 }
 
-// Fails for an image that was loaded into the cluster, unless the cluster has defaults 1 or 2. The
-// client then gets no digest and keeps the tag, so its service runs the loaded image and not the
-// registry's image of that name. A local lookup is enough, because every manager has all loaded
-// images.
-Async<Status> CheckIsNotLoaded(Api& api, const std::string& name) {
-  if (api.images == nullptr || !api.manager.active() || !IsTagName(name)) co_return Status::Ok();
+// Fails for an image that was loaded into the cluster. The client then gets no digest and keeps the
+// tag, so its service runs the loaded image and not the registry's image of that name. A local
+// lookup is enough, because every manager has all loaded images.
+Status CheckIsNotLoaded(Api& api, const std::string& name) {
+  if (api.images == nullptr || !api.manager.active() || !IsTagName(name)) return Status::Ok();
   const auto image = FindStoredImage(api, name);
-  if (!image.ok() || !image->by_name || !image->rows.front().loaded) co_return Status::Ok();
-  SWARM_CO_ASSIGN_OR_RETURN(const pb::Cluster cluster, co_await GetCluster(api.manager));
-  if (!defaults::KeepsLoadedTags(defaults::DefaultsOf(&cluster))) co_return Status::Ok();
-  co_return Status(
-      Code::kNotFound,
-      "image " + name + " was loaded into the cluster, so no registry is asked for it");
+  if (!image.ok() || !image->by_name || !image->rows.front().loaded) return Status::Ok();
+  return {Code::kNotFound,
+          "image " + name + " was loaded into the cluster, so no registry is asked for it"};
 }
 
 // Docker's client calls this before it creates a service, and restricts the service's placement to
 // the returned platforms.
 AsyncResponse InspectDistribution(Api& api, const Call& call) {
-  SWARM_CO_RETURN_IF_ERROR(co_await CheckIsNotLoaded(api, call.object));
+  SWARM_CO_RETURN_IF_ERROR(CheckIsNotLoaded(api, call.object));
   const std::string auth(call.request.Header("x-registry-auth"));
   SWARM_CO_ASSIGN_OR_RETURN(const auto image, co_await api.registries.Describe(call.object, auth));
   Json out;

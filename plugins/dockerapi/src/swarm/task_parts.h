@@ -16,7 +16,7 @@ class TaskParts {
       : manager_(std::move(manager)), request_(Payload::Of(std::move(request))) {}
 
   // Returns the next part, which is a ListTasksResponse, or nothing after the last part. A leader
-  // that is a Docker Engine or runs an earlier release returns the whole list as one part.
+  // that is a Docker Engine returns the whole list as one part.
   Async<Result<std::optional<Payload>>> Next();
 
  private:

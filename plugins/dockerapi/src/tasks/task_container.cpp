@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "defaults/defaults.h"
 #include "engines/engines.h"
 #include "swarm/objects.h"
 #include "swarmd/v1/task_lists.pb.h"
@@ -47,8 +46,7 @@ Async<Result<std::shared_ptr<const pb::ListTasksResponse>>> CandidatesFor(Manage
     request.set_id_prefix(name);
     const auto found = co_await manager.Call<pb::ListTasksResponse>(
         "/swarmd.v1.TaskLists/ListTasksOfContainer", std::move(request));
-    // A leader that is a Docker Engine or an earlier release lacks this call. In that case, list
-    // all tasks below.
+    // A Docker Engine lacks this call. If one leads, list all tasks below.
     if (found.status().code() != Code::kUnimplemented) co_return found;
   } else {
     list.mutable_filters()->add_id_prefixes(std::string(TaskIdIn(name)));
@@ -164,15 +162,8 @@ bool ShowsTasks(const Api& api) {
 }
 
 bool ShowsAllNodes(const Api& api) {
-  if (!api.manager.active()) return false;
-  if (!AsksAgent(api) || api.caller.kind == access::Caller::Kind::kCertificate) return true;
-  // The version of the cluster's defaults decides. Ask both the agent and the store: after a
-  // promotion only the agent may know that version, and after a restart only the store.
-  const auto node = api.own.node();
-  if (node && defaults::ListsOnlyOwnContainers(defaults::DefaultsOf(*node))) return false;
-  const Store* store = api.manager.store();
-  return store == nullptr ||
-         !defaults::ListsOnlyOwnContainers(defaults::DefaultsOf(*store->Read()));
+  return api.manager.active() &&
+         (!AsksAgent(api) || api.caller.kind == access::Caller::Kind::kCertificate);
 }
 
 Status CheckAgentRuns(const Api& api) {

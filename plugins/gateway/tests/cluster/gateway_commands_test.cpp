@@ -38,9 +38,7 @@ class GatewayCommandsTest : public testing::Test {
                    command);
   }
 
-  TestCluster cluster_{
-      {.executor = "{use: sim}", .plugins = {"components: [{use: defaults}, {use: gateway}]"}},
-      AtEnd::kKill};
+  TestCluster cluster_{{.executor = "{use: sim}"}, AtEnd::kKill};
   Member* leader_ = nullptr;
   TestNode* follower_ = nullptr;
 };

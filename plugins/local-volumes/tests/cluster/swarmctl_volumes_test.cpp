@@ -26,11 +26,8 @@ class SwarmctlVolumesTest : public testing::Test {
     if (const auto why = TestCluster::NoHosts()) GTEST_SKIP() << *why;
   }
 
-  // `version3` selects defaults 3 instead of defaults 2.
-  void StartCluster(int managers, bool version3 = true) {
+  void StartCluster(int managers) {
     cluster_.defaults() = {
-        .version2 = !version3,
-        .version3 = version3,
         .executor =
             R"({use: oci, default: true, cgroup_parent: swarm-test, runtime_dir: "$FOLDER/run"})"};
     for (int i = 1; i <= managers; ++i) {
@@ -221,8 +218,8 @@ TEST_F(SwarmctlVolumesTest, EachHintWorksAsItIsWritten) {
   EXPECT_TRUE(EventuallyPrints("cat notes/empty", "/v/shop_data"));
 }
 
-TEST_F(SwarmctlVolumesTest, WithEarlierDefaultsADrainTakesAllVolumesOfATaskAlong) {
-  ASSERT_NO_FATAL_FAILURE(StartCluster(1, false));
+TEST_F(SwarmctlVolumesTest, ADrainTakesAllVolumesOfATaskAlong) {
+  ASSERT_NO_FATAL_FAILURE(StartCluster(1));
   // The leader moves this volume separately, because it belongs to another stack.
   Do("swarmctl volume create other --node w1 --label com.docker.stack.namespace=other");
   ASSERT_NO_FATAL_FAILURE(StartDatabase("shop_data shop_log other"));
@@ -232,15 +229,6 @@ TEST_F(SwarmctlVolumesTest, WithEarlierDefaultsADrainTakesAllVolumesOfATaskAlong
             "other w2\nshop_data w2\nshop_log w2\n");
   EXPECT_THAT(Refusal("swarmctl node drain w2 --move-volumes"), HasSubstr("was not drained"));
   EXPECT_EQ(EmptyStarts(), "");
-
-  EXPECT_THAT(Do("swarmctl node activate w1; swarmctl node drain w2 2>&1"),
-              HasSubstr("without it"));
-  ASSERT_TRUE(RunsOn("w1"));
-  const std::string left = Try("swarmctl service ps shop_db").err;
-  for (const char* step : {"export shop_data", "import shop_data", "forget shop_data"})
-    RunHint(left, step);
-  EXPECT_EQ(Do("swarmctl volume export shop_data - | tar -xO --wildcards '*row'"), "kept\n");
-  EXPECT_THAT(Try("swarmctl service ps shop_db").err, testing::Not(HasSubstr("volume shop_data ")));
 }
 
 TEST_F(SwarmctlVolumesTest, AnInterruptedMoveLeavesOneCompleteCurrentCopy) {

@@ -117,7 +117,7 @@ void GroupRig::Start(int at, int through, bool force_new) {
   node.epoch_of = {};
   node.keeps_for = {};
   node.written = nullptr;
-  node.raft->Start([this, at](Status outcome) {
+  node.raft->Start([this, at, foreign](Status outcome) {
     Node& started = nodes_[Size(at)];
     started.outcome = std::move(outcome);
     started.started = true;
@@ -125,6 +125,7 @@ void GroupRig::Start(int at, int through, bool force_new) {
     auto health = started.router->Register("/docker.swarmkit.v1.Health/Check", Healthy());
     EXPECT_TRUE(health.ok()) << health.status();
     if (health.ok()) started.health = *std::move(health);
+    if (!foreign) started.raft->Volunteer([&started] { return started.willing; });
   });
 }
 
@@ -270,10 +271,12 @@ void GroupRig::KeepProfile(int at) {
     std::exchange(node.written,
                   nullptr)(done ? Status::Ok() : store_errors::Make(store_errors::kLostLeader));
   }
-  if (leads == node.keeps_for || settings_.foreign.contains(at)) return;
+  if (leads == node.keeps_for) return;
   node.keeps_for = leads;
   if (leads == LeaderEpoch()) return node.raft->profile_keeper()->Resign([] {});
   node.raft->profile_keeper()->Lead([this, at](Profile profile, Function<void(Status)> done) {
+    // A foreign leader needs the keeper only to admit members.
+    if (settings_.foreign.contains(at)) return done({Code::kUnimplemented, "no profiles"});
     nodes_[Size(at)].writing = profile;
     nodes_[Size(at)].written = std::move(done);
     WriteLabel(at, profile);

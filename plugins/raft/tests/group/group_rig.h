@@ -85,6 +85,9 @@ class GroupRig {
   void WriteCluster(int at, const docker::swarmkit::v1::Cluster& cluster);
   // From its next start on.
   void SetForeign(int at, bool foreign);
+  // Whether it seeks the leadership of a group with foreign members. Not so in safe mode, or while
+  // it is being demoted.
+  void SetWilling(int at, bool willing) { nodes_[Size(at)].willing = willing; }
 
   RaftConsensus& raft(int at) { return *nodes_[Size(at)].raft; }
   conformance::RecordingState& state(int at) { return *nodes_[Size(at)].state; }
@@ -123,6 +126,7 @@ class GroupRig {
     std::unique_ptr<SlowDiskRuntime> runtime;
     Conditions conditions;
     bool told_to_join = false;
+    bool willing = true;
     std::unique_ptr<Network> network;
     std::shared_ptr<rpc::RouterImpl> router;
     std::unique_ptr<Router> filter;

@@ -168,7 +168,7 @@ TEST_F(RaftGroupTest, BrokenConnectionsDeposeNobody) {
 
 // Without pre-vote, one follower's suspicion would cost the group its leader.
 TEST_F(RaftGroupTest, ACompatibleGroupWaitsForTheElectionTimeout) {
-  Make(3, {.foreign = {2}});
+  Make(3, {.ticks_given = {2}});
   ASSERT_TRUE(rig_->CommitOne());
   rig_->Crash(rig_->Leader());
   EXPECT_FALSE(rig_->RunUntil([&] { return rig_->Leader() >= 0; }, 5s));

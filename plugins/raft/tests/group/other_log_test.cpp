@@ -81,23 +81,14 @@ TEST_P(OtherLogTest, AMajorityKeepsItsLogUntilItIsStoppedAndToldToJoin) {
   }
 }
 
-TEST_P(OtherLogTest, AForcedGroupRemovesALoneFormerManagerOnlyBeforeDefaults3) {
+TEST_P(OtherLogTest, ALoneFormerManagerKeepsItsLog) {
   for (const int at : {0, 1, 2}) rig_.Crash(at);
   BeginOtherLog();
   rig_.Start(1);
   WatchRemoval(1);
   Wait();
-  EXPECT_EQ(std::exchange(removed_, 0), forced() ? 1 : 0);
-  rig_.Crash(1);
-
-  docker::swarmkit::v1::Cluster cluster;
-  (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.defaults"] = "3";
-  (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.raft.timing"] = "fast";
-  rig_.WriteCluster(0, cluster);
-  rig_.Start(2);
-  WatchRemoval(2);
-  Wait();
   EXPECT_EQ(removed_, 0);
+  EXPECT_EQ(rig_.raft(0).Members().size(), 1U);
 }
 
 TEST(ForcedLogTest, APowerCutAtAnySyncLosesNothing) {

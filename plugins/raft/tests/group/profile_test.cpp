@@ -252,11 +252,14 @@ TEST_F(RaftProfileTest, UnderAForeignLeaderAForgedLabelChangesNothing) {
   // Its heartbeats come too late for all that are fast.
   Make(3, 0, {.election_timeout = 500ms, .foreign = foreign_});
   EXPECT_TRUE(rig_->Is(0, Profile::kCompatible));
-  for (int tries = 0; tries < 20 && rig_->Leader() != 2; ++tries) {
-    static_cast<void>(rig_->raft(rig_->Leader()).TransferLeadership());
-    Settle(2s);
-    ASSERT_TRUE(rig_->AwaitLeader());
-  }
+  for (const int at : {0, 1}) rig_->SetWilling(at, false);
+  // With the other member of ours away, only the foreign member can take over.
+  rig_->Crash(1);
+  Settle(3s);
+  ASSERT_EQ(rig_->raft(0).TransferLeadership(), Status::Ok());
+  Settle(2s);
+  rig_->Start(1);
+  Settle(8s);
   ASSERT_EQ(rig_->Leader(), 2);
   const int elections = rig_->elections();
   foreign_ = {};  // the forgery itself is none of ours

@@ -94,7 +94,7 @@ class BadReleasesTest : public testing::Test {
   }
   TestNode& manager() { return cluster_.node(0); }
 
-  TestCluster cluster_{{.version3 = true, .ctl_timeout = "120s"}};
+  TestCluster cluster_{{.ctl_timeout = "120s"}};
   TwoTeams teams_;
   Words request_;
 };

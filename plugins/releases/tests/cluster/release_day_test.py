@@ -7,13 +7,17 @@ from laptop_rig import BIN, SERVER, LaptopRig, main, until
 
 
 class ReleaseDayTest(LaptopRig):
-    config = ("plugins: {components: [{use: defaults}, "
-              "{use: admission-policy, rules: ['from=grant:ci allow=executor:process']}]}")
+    plugins = (LaptopRig.plugins + ", components: [{use: defaults}, "
+               "{use: admission-policy, rules: ['from=grant:ci allow=executor:process']}]")
 
     def write(self, version, web="exec sleep 600", more=""):
         (self.home / "key.txt").write_text(f"key {version}")
         (self.home / "compose.yaml").write_text(f"""
-x-base: &base {{image: i, network_mode: none, environment: {{VERSION: hush{version}}}}}
+x-base: &base
+  image: i
+  labels: {{swarm.executor: process}}
+  network_mode: none
+  environment: {{VERSION: hush{version}}}
 secrets: {{key: {{file: key.txt}}}}
 services:
   migrate:
@@ -64,7 +68,8 @@ services:
         self.assertIn("was rolled back to release 4", self.deploy("--atomic", code=255))
         self.write(4, more="late: {<<: *base, entrypoint: [sleep, '600'], "
                            "deploy: {placement: {constraints: [node.labels.none==1]}}}")
-        self.assertIn("was rolled back to release 6", self.deploy("--atomic", "--timeout", "25s", code=255))
+        self.assertIn("was rolled back to release 6",
+                      self.deploy("--atomic", "--no-validate", "--timeout", "25s", code=255))
         self.assert_runs(1)
 
     def try_rights(self):
@@ -111,7 +116,8 @@ services:
         self.assertIn("no stack named shop", self.ctl("stack", "history", "shop", code=255))
 
     def try_refused_replacement(self):
-        web = "services: {web: {image: i, network_mode: none, entrypoint: [sleep, '600'], %s}}"
+        web = ("services: {web: {image: i, labels: {swarm.executor: process}, network_mode: none, "
+               "entrypoint: [sleep, '600'], %s}}")
         (self.home / "compose.yaml").write_text(web % "environment: {VERSION: hush6}")
         self.deploy("--wait")
         (self.home / "compose.yaml").write_text(
@@ -132,7 +138,13 @@ services:
                  "--out", "eu", "--allow", "executor:process")
         (self.home / "eu.txt").write_text("eu")
         (self.home / "eu.yaml").write_text("""
-services: {web: {image: i, network_mode: none, entrypoint: [sleep, '600'], secrets: [key]}}
+services:
+  web:
+    image: i
+    labels: {swarm.executor: process}
+    network_mode: none
+    entrypoint: [sleep, '600']
+    secrets: [key]
 secrets: {key: {file: eu.txt}}
 """)
         self.deploy_other_team("--wait")

@@ -1,6 +1,8 @@
 // Tests of sessions and heartbeats: how the dispatcher knows that a node is up, and which cluster
 // changes it sends to the node. In the cases' names, "told" means sent to the node.
 // "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
+#include <gmock/gmock.h>
+
 #include "conformance/dispatcher_suite.h"
 
 namespace swarm::conformance {
@@ -153,7 +155,7 @@ TEST_F(DispatcherSessionSuite, SilentNodeGoesDownAndItsSessionEnds) {
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::READY);
   rig.sim.RunFor(2s);
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::DOWN);
-  EXPECT_EQ(rig.NodeStatus("n1").message(), "heartbeat failure");
+  EXPECT_THAT(rig.NodeStatus("n1").message(), testing::StartsWith("heartbeat failure"));
   EXPECT_EQ(rig.Beat("n1", id).status(), Status(Code::kNotFound, "node not registered"));
   ASSERT_TRUE(rig.sessions["n1"]->end);
   auto again = rig.Session("n1", id);
@@ -190,7 +192,8 @@ TEST_F(DispatcherSessionSuite, LeaderStartMarksNodesUnknownAndThenDown) {
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::UNKNOWN);
   rig.sim.RunFor(2s);
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::DOWN);
-  EXPECT_EQ(rig.NodeStatus("n1").message(), "heartbeat failure for node in \"unknown\" state");
+  EXPECT_THAT(rig.NodeStatus("n1").message(),
+              testing::StartsWith("heartbeat failure for node in \"unknown\" state"));
 }
 
 TEST_F(DispatcherSessionSuite, TasksOfALostNodeAreOrphaned) {

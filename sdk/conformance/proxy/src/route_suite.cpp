@@ -11,9 +11,6 @@
 namespace swarm::conformance {
 using namespace std::chrono_literals;
 
-// This suite tests proxy/2, so a proxy that provides another version does not instantiate it.
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(RouteSuite);
-
 // Runs the proxy on the manager m1, in a group of m1, m2 and m3.
 struct RouteSuite::Rig {
   explicit Rig(const RouteFinderFactory& factory)

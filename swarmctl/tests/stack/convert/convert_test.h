@@ -26,7 +26,7 @@ class ConvertTest : public testing::Test {
       return found->second;
     };
     SWARM_ASSIGN_OR_RETURN(const compose::Project project, compose::ReadProject(sources));
-    return ToStack(project, sources, follows_compose_);
+    return ToStack(project, sources);
   }
   Stack Convert(const std::string& text) {
     auto stack = Read(text);
@@ -46,8 +46,6 @@ class ConvertTest : public testing::Test {
   }
   std::string ErrorOf(const std::string& text) { return Read(text).status().message(); }
 
-  // Whether keys have Compose's meaning, as in a cluster with defaults 3, or Docker Swarm's.
-  bool follows_compose_ = false;
   std::map<std::string, std::string> files_;
   std::vector<std::string> warnings_;  // of the last conversion
 };

@@ -1,6 +1,4 @@
-// Keys that mean something else to Compose than to Docker Swarm. They get Compose's meaning in a
-// cluster with defaults 3 (`swarmctl cluster update --defaults`), for which the tests set
-// `follows_compose_`.
+// Keys that mean something else to Compose than to Docker Swarm. They get Compose's meaning.
 #include "convert_test.h"
 #include "jobs/completion.h"
 
@@ -11,15 +9,10 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-TEST_F(ConvertTest, ContainerNamesAndLinksAreAliasesWithDefaults3) {
+TEST_F(ConvertTest, ContainerNamesAndLinksAreAliases) {
   const std::string file =
       Web("links: [db, 'db:sql']",
           "  db: {image: x, container_name: shop-db, networks: [default, z]}\nnetworks: {z: {}}");
-  EXPECT_THAT(Convert(file).services.at(1).second.spec.task().networks(0).aliases(),
-              ElementsAre("db"));
-  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("container_name has no effect"),
-                                     HasSubstr("links has no effect")));
-  follows_compose_ = true;
   const pb::TaskSpec first = Convert(file).services.at(0).second.spec.task();
   EXPECT_THAT(first.networks(0).aliases(), ElementsAre("db", "shop-db", "sql"));
   EXPECT_THAT(first.networks(1).aliases(), ElementsAre("db", "shop-db"));
@@ -39,7 +32,6 @@ TEST_F(ConvertTest, DotsBracesAndUnknownMountOptionsAreAcceptedAsByCompose) {
 }
 
 TEST_F(ConvertTest, ALinkThatCannotWorkIsReported) {
-  follows_compose_ = true;
   EXPECT_THAT(ErrorOf(Web("links: [db]")), HasSubstr("db is not in the stack"));
   EXPECT_THAT(ErrorOf(Web("links: ['web:']")), HasSubstr("write SERVICE or"));
   EXPECT_THAT(ErrorOf(Web("links: ['a:B']", "  a: {image: x}\n  b: {image: x}")),
@@ -49,11 +41,6 @@ TEST_F(ConvertTest, ALinkThatCannotWorkIsReported) {
 }
 
 TEST_F(ConvertTest, AServiceWithoutDeployMayComplete) {
-  const pb::ServiceSpec earlier = Spec("");
-  EXPECT_FALSE(jobs::MayComplete(earlier.annotations()));
-  follows_compose_ = true;
-  EXPECT_EQ(Spec("").task().DebugString(), earlier.task().DebugString())
-      << "the task spec is unchanged, so no task is replaced";
   for (const char* keys : {"", "restart: 'no'", "restart: on-failure"}) {
     EXPECT_TRUE(jobs::MayComplete(Spec(keys).annotations())) << keys;
   }
@@ -68,10 +55,6 @@ TEST_F(ConvertTest, NetworkModesThatNameNoNetwork) {
   EXPECT_EQ(none.task().networks_size() + none.endpoint().ports_size(), 0);
   EXPECT_THAT(warnings_, ElementsAre(HasSubstr("ports has no effect")));
   for (const char* keys : {"network_mode: 'service:vpn'", "network_mode: 'container:vpn'"}) {
-    follows_compose_ = false;
-    EXPECT_EQ(Spec(keys).task().networks(0).target(), "s_default");
-    EXPECT_THAT(warnings_, ElementsAre(HasSubstr("cannot share")));
-    follows_compose_ = true;
     EXPECT_THAT(ErrorOf(Web(keys)), HasSubstr("cannot share"));
   }
 }

@@ -11,9 +11,7 @@
 #include "base/json.h"
 #include "manager/releases.h"
 #include "rollout/history.h"
-#include "service/label_warnings.h"
 #include "stacks/cluster_state.h"
-#include "swarmd/v1/local_volumes.pb.h"
 #include "task_counts/verdict.h"
 #include "validation/writes.h"
 
@@ -224,15 +222,35 @@ TEST_F(StackCommandTest, ALeaderWithoutReleasesRefusesOnlyWhatNeedsThem) {
   EXPECT_THAT(written_, ElementsAre("s_a"));
 }
 
-TEST_F(StackCommandTest, AnAddressIsPrintedOnceAlthoughAnOlderLeaderReportsIt) {
-  const std::string file =
-      "services: {a: {image: i, deploy: {labels: {swarm.domain: 'a.test:80'}}}}";
-  Deploy(file);
+TEST_F(StackCommandTest, AReleaseIsFollowedAcrossTheLeadershipOfADockerEngine) {
   Answer("ApplyRelease", Make<swarmd::v1::ApplyReleaseResponse>("release { number: 1 }"));
-  Answer("WatchRelease", Make<swarmd::v1::RolloutProgress>(R"(done: true
-      events { text: "service s_a updated" }
-      events { text: "service s_a has the address https://a.test" })"));
-  EXPECT_EQ(Deploy(file).out, "service s_a updated\nservice s_a has the address https://a.test\n");
+  paused_ = [this] {
+    Answer("WatchRelease",
+           Make<swarmd::v1::RolloutProgress>("done: true events { text: 'service s_a created' }"));
+    return true;
+  };
+  const Outcome outcome = Deploy("services: {a: {image: i}}");
+  EXPECT_EQ(outcome.out, "service s_a created\n") << outcome.err;
+  EXPECT_THAT(written_, IsEmpty());
+}
+
+TEST_F(StackCommandTest, AStoredNearLabelIsKeptOnlyIfADeploymentMayHaveAddedIt) {
+  const std::string file = R"(services:
+  a: {image: i, volumes: ['v:/v', 'w:/w']}
+  b: {image: i, volumes: ['v:/v']}
+  c: {image: i}
+volumes: {v: {}, w: {}})";
+  Deploy(file);
+  const auto keeps = [&](const std::string& service, const std::string& near) {
+    auto& labels = *services_[service].mutable_spec()->mutable_annotations()->mutable_labels();
+    labels["swarm.volumes.near"] = near;
+    EXPECT_EQ(Deploy(file).exit_code, 0);
+    return written_.empty();
+  };
+  EXPECT_TRUE(keeps("s_b", "s_w"));
+  EXPECT_FALSE(keeps("s_b", "s_v"));
+  EXPECT_FALSE(keeps("s_b", "other_data"));
+  EXPECT_FALSE(keeps("s_c", "s_w"));
 }
 
 TEST_F(StackCommandTest, PortsAtDifferentAddressesAreListedWithTheirAddresses) {
@@ -261,7 +279,7 @@ TEST_F(StackCommandTest, AnAtomicDeploymentPrunesOnlyAfterItHasConverged) {
   EXPECT_EQ(manager_->calls["RemoveService"], 1);
 }
 
-TEST_F(StackCommandTest, ARollbackRetriesAfterALostLeaderAndKeepsDataAndMigrations) {
+TEST_F(StackCommandTest, ARollbackRetriesAfterALostLeaderAndKeepsMigrations) {
   Deploy("services: {a: {image: i}, b: {image: i}, seed: {image: i, restart: 'no'}}");
   auto kept = Make<swarmd::v1::ListReleasesResponse>(
       "releases { stack: 's' number: 1 state: CONVERGED } releases { number: 2 state: FAILED }");
@@ -272,11 +290,7 @@ TEST_F(StackCommandTest, ARollbackRetriesAfterALostLeaderAndKeepsDataAndMigratio
       "services: {a: {image: j}, b: {image: j}, seed: {image: j, restart: 'no'}, db: {image: j}}");
   Answer("ListReleases", kept);
   Answer("BeginRelease", Make<swarmd::v1::BeginReleaseResponse>("number: 3 created: true"));
-  manager_->streams["ListLocalVolumes"] = [] {
-    auto listed = Make<swarmd::v1::ListLocalVolumesResponse>(
-        "volumes { volume { kind: SLOT slot { service_id: 's_db' } } }");
-    return std::make_shared<FakeStream>(std::vector{Payload::Of(std::move(listed))}, Status::Ok());
-  };
+  Answer("RemoveService", pb::RemoveServiceResponse());
   written_.clear();
   manager_->calls.clear();
   failing_service_ = "s_b";
@@ -286,12 +300,12 @@ TEST_F(StackCommandTest, ARollbackRetriesAfterALostLeaderAndKeepsDataAndMigratio
   };
   const Outcome outcome = Run({"stack", "rollback", "s"});
   EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
-  EXPECT_THAT(outcome.out, AllOf(HasSubstr("s_db stays as it is, because its anonymous"),
+  EXPECT_THAT(outcome.out, AllOf(HasSubstr("s_db removed"),
                                  HasSubstr("s_seed stays as it is, because it runs only once")));
   EXPECT_THAT(written_, ElementsAre("s_a", "s_b"));
   EXPECT_EQ(services_["s_b"].spec().task().container().image(), "i:latest");
   EXPECT_EQ(manager_->calls["BeginRelease"], 1);
-  EXPECT_EQ(manager_->calls["RemoveService"], 0);
+  EXPECT_EQ(manager_->calls["RemoveService"], 1);
 }
 
 TEST_F(StackCommandTest, ARollbackUndoesAServerThatRanOnlyOnceBefore) {
@@ -451,13 +465,18 @@ TEST_F(StackCommandTest, AOneOffJobIsNeitherPrunedNorCounted) {
 // Tests the label swarm.project-node, which keeps the services of a Compose project on one node.
 class ProjectLabelTest : public StackCommandTest {
  protected:
-  ProjectLabelTest() {
-    Answer("ListClusters", Make<pb::ListClustersResponse>(R"(clusters { spec { annotations {
-        name: "default" labels { key: "swarm.defaults" value: "3" } } } })"));
-    LeaderKnows(R"(labels { key: "swarm.project-node" })");
-  }
-  void LeaderKnows(const std::string& more) {
-    Answer("ListLabels", Make<services::LabelList>(R"(labels { key: "swarm.machine" })" + more));
+  // Without a release, the leader is a Docker Engine.
+  void SetLeader(const std::string& release, const std::string& plugins = "local-volumes") {
+    pb::ListNodesResponse found;
+    pb::Node& leader = *found.add_nodes() = MakeManager("m1", release);
+    leader.mutable_manager_status()->set_leader(true);
+    pb::EngineDescription& engine = *leader.mutable_description()->mutable_engine();
+    if (!release.empty()) (*engine.mutable_labels())["swarm.plugins"] = plugins + ";";
+    *found.add_nodes() = Make<pb::Node>(R"(description { hostname: "w1" engine {
+        labels { key: "swarm.agent-version" value: "0.6.0" }
+        labels { key: "swarm.executors" value: "oci" }
+        plugins { type: "Network" name: "overlay" } } })");
+    Answer("ListNodes", found);
   }
   std::vector<std::string> With(const std::string& label) {
     std::vector<std::string> out;
@@ -483,11 +502,15 @@ TEST_F(ProjectLabelTest, OnlyPlacementKeysExemptAServiceFromTheProjectNode) {
 TEST_F(ProjectLabelTest, AnOlderStackGetsTheLabelOnlyWithTheTogetherFlag) {
   const std::string file =
       R"(services: {a: {image: i}, b: {image: i, ports: ["127.0.0.1:80:80"]}})";
-  LeaderKnows("");
-  EXPECT_THAT(Deploy(file, {"--together"}).err, HasSubstr("needs managers of release 0.5.0"));
-  Deploy(file);
-  EXPECT_THAT(With("swarm.machine"), ElementsAre("s_b"));
-  LeaderKnows(R"(labels { key: "swarm.project-node" })");
+  SetLeader("0.6.0", "raft");
+  EXPECT_THAT(Deploy(file, {"--together"}).err, HasSubstr("lacks the plugin local-volumes"));
+  SetLeader("");
+  EXPECT_THAT(Deploy(file, {"--together"}).err, HasSubstr("the leader is a Docker Engine"));
+  EXPECT_EQ(Deploy(file).exit_code, 0);
+  EXPECT_THAT(With("swarm.project-node"), IsEmpty());
+  (*services_["s_b"].mutable_spec()->mutable_annotations()->mutable_labels())["swarm.machine"] =
+      "m1";
+  SetLeader("0.6.0");
   Deploy(file);
   EXPECT_THAT(written_, IsEmpty());
   Deploy(file, {"--together"});
@@ -497,12 +520,20 @@ TEST_F(ProjectLabelTest, AnOlderStackGetsTheLabelOnlyWithTheTogetherFlag) {
   EXPECT_THAT(written_, IsEmpty());
 }
 
+TEST_F(ProjectLabelTest, AnUnchangedFileChangesNothingWhileADockerEngineLeads) {
+  const std::string file = "services: {a: {image: i, container_name: x, volumes: [./data:/d]}}";
+  SetLeader("0.6.0");
+  Deploy(file);
+  ASSERT_THAT(With("swarm.project-node"), ElementsAre("s_a"));
+  SetLeader("");
+  EXPECT_THAT(Deploy(file).out, HasSubstr("service s_a unchanged"));
+}
+
 TEST_F(StackCommandTest, RemovalListsBindSourcesThatTheLeaderHasNoRecordOf) {
-  Answer("ListClusters", pb::ListClustersResponse());
   Answer("RemoveService", pb::RemoveServiceResponse());
   Answer("RemoveNetwork", pb::RemoveNetworkResponse());
   node_ = "home";
-  Deploy("services: {a: {image: i, volumes: [./data:/d, ./conf:/c:ro, /run/docker.sock:/s]}}");
+  Deploy("services: {a: {image: i, volumes: [/data:/d, /conf:/c:ro, /run/docker.sock:/s]}}");
   EXPECT_THAT(Run({"stack", "rm", "s"}).err, testing::EndsWith(":\n  /data on home\n"));
 }
 

@@ -15,7 +15,6 @@
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "stacks/mount_locations.h"
-#include "stacks/older_leaders.h"
 #include "stacks/project_files.h"
 #include "stacks/project_mounts.h"
 
@@ -32,7 +31,6 @@ class ProjectMountsTest : public testing::Test {
  protected:
   void SetUp() override {
     ASSERT_NE(mkdtemp(root_.data()), nullptr);
-    facts_.keeps_data = true;
     for (const char* id : {"n1", "n2"}) {
       facts_.nodes[id].set_id(id);
       facts_.nodes[id].mutable_description()->set_hostname(id);
@@ -54,8 +52,7 @@ class ProjectMountsTest : public testing::Test {
     return "  " + key + ": {image: i, volumes: [" + mounts + "], " + more + "}\n";
   }
 
-  // Stores the services unless there are errors.
-  MountReport Deploy(const std::string& folder, const std::string& services) {
+  void Convert(const std::string& folder, const std::string& services) {
     compose::Sources sources;
     sources.files = {At(folder + "/c.yaml")};
     sources.name = "s";
@@ -70,20 +67,23 @@ class ProjectMountsTest : public testing::Test {
     const auto project = compose::ReadProject(sources);
     if (!project.ok()) throw std::runtime_error(project.status().message());
     stack_ = convert::ToStack(*project, sources).value();
-    MountReport report = PlaceMounts(facts_, &stack_);
-    if (!report.errors.empty()) return report;
-    LabelNearVolumes(facts_, {}, &stack_);
+  }
+  void StoreServices() {
     for (const auto& [key, service] : stack_.services) {
       *facts_.services["s_" + key].mutable_spec() = service.spec;
     }
+  }
+  // Stores the services unless there are errors.
+  MountReport Deploy(const std::string& folder, const std::string& services) {
+    Convert(folder, services);
+    MountReport report = PlaceMounts(facts_, &stack_);
+    if (report.errors.empty()) StoreServices();
     return report;
   }
-  // "Earlier defaults" are those before defaults 3 (`swarmctl cluster update --defaults`). They
-  // leave bind mounts as the file has them.
-  void DeployWithEarlierDefaults(const std::string& services) {
-    facts_.keeps_data = false;
-    Deploy("node", services);
-    facts_.keeps_data = true;
+  // Docker's client leaves bind mounts as the file has them.
+  void DeployWithDocker(const std::string& services) {
+    Convert("node", services);
+    StoreServices();
   }
   void ExpectRefused(const std::string& mounts, const std::string& text) {
     EXPECT_THAT(Deploy("laptop", Service("a", mounts)).errors,
@@ -189,6 +189,8 @@ TEST_F(ProjectMountsTest, ANodesFolderStaysWhereverTheNextDeploymentComesFrom) {
   facts_.here.id = "n2";
   EXPECT_THAT(Deploy("node", Service("a", "./data:/data, ./new:/new")).errors,
               ElementsAre(HasSubstr("another of the service's mounts on node n1")));
+  // A swarmd leader gives this warning itself.
+  facts_.data_rules = {Code::kUnimplemented, "the leader is a Docker Engine"};
   EXPECT_THAT(Deploy("laptop", Service("a", "./other:/data")).warnings,
               ElementsAre(HasSubstr("its data is not moved")));
 }
@@ -228,9 +230,9 @@ TEST_F(ProjectMountsTest, AMountLabelWithoutAMatchingMountIsIgnored) {
   EXPECT_EQ(Mount().type(), pb::Mount::VOLUME);
 }
 
-TEST_F(ProjectMountsTest, ServicesFromEarlierDefaultsStayWhereTheyRan) {
+TEST_F(ProjectMountsTest, ServicesFromDockersClientStayWhereTheyRan) {
   const std::string file = data_ + Service("b", "./data:/data") + Service("c", "./data:/data");
-  DeployWithEarlierDefaults(file);
+  DeployWithDocker(file);
   const std::string before = Mount().DebugString();
   facts_.last_nodes = {{"s_a", {"n2"}}, {"s_b", {"n1"}}, {"s_c", {"n1", "n2"}}};
   for (const char* folder : {"laptop", "node"}) {
@@ -242,9 +244,9 @@ TEST_F(ProjectMountsTest, ServicesFromEarlierDefaultsStayWhereTheyRan) {
   }
 }
 
-TEST_F(ProjectMountsTest, NewDefaultsCreateAMissingFolderOnASingleNode) {
+TEST_F(ProjectMountsTest, AMissingFolderIsCreatedOnASingleNode) {
   facts_.nodes.erase("n2");
-  DeployWithEarlierDefaults(data_);
+  DeployWithDocker(data_);
   EXPECT_THAT(Deploy("node", data_).warnings, IsEmpty());
   EXPECT_TRUE(Mount().bind_options().createmountpoint());
 }
@@ -265,7 +267,7 @@ TEST_F(ProjectMountsTest, TheDataOfARemovedStackIsFound) {
 }
 
 TEST_F(ProjectMountsTest, OnlyTheShortMountSyntaxCreatesAMissingAbsoluteSource) {
-  DeployWithEarlierDefaults(Service("a", "/old:/o"));
+  DeployWithDocker(Service("a", "/old:/o"));
   Deploy("laptop",
          Service("a",
                  "/srv/a:/a, /run/docker.sock:/s, /old:/o, {type: bind, source: /b, target: /b}"));
@@ -280,6 +282,9 @@ TEST_F(ProjectMountsTest, AnAbsolutePathDoesNotSilentlyLoseItsContent) {
     EXPECT_FALSE(Mount().has_bind_options());
   }
   const std::string file = Service("b", At("node-disk:/d, /etc/localtime:/etc/localtime:ro"));
+  EXPECT_THAT(Deploy("node", file).warnings, IsEmpty()) << "the leader keeps tasks with the files";
+  facts_.services.clear();
+  facts_.data_rules = {Code::kUnimplemented, "the leader is a Docker Engine"};
   EXPECT_THAT(Deploy("node", file).warnings, ElementsAre(HasSubstr("node.hostname==n1")));
   EXPECT_THAT(Deploy("node", file).warnings, IsEmpty());
 }
@@ -303,30 +308,19 @@ TEST_F(ProjectMountsTest, AFileAddedLaterReplacesTheVolume) {
 
 TEST_F(ProjectMountsTest, WritersWithoutALabelKeepAFolderFromBeingCopied) {
   for (const char* file : {"node/certs/f", "node-shared/f", "node/conf/f"}) Write(file);
-  DeployWithEarlierDefaults(Service("renewer", "./certs:/c") + Service("tool", root_ + ":/all"));
+  DeployWithDocker(Service("renewer", "./certs:/c") + Service("tool", root_ + ":/all"));
   Deploy("node", Service("a", "./certs:/c:ro, ../node-shared:/s:ro, ./conf:/conf:ro") +
                      Service("b", At("node-shared:/s")));
   EXPECT_THAT(Files(), ElementsAre("/conf/f"));
 }
 
-TEST_F(ProjectMountsTest, DataFromEarlierDefaultsFollowsANewTarget) {
-  DeployWithEarlierDefaults(Service("a", "./db/data:/1, ./data:/2"));
+TEST_F(ProjectMountsTest, DataFromDockersClientFollowsANewTarget) {
+  DeployWithDocker(Service("a", "./db/data:/1, ./data:/2"));
   facts_.last_nodes["s_a"] = {"n2"};
   Deploy("laptop", Service("a", "./db/data:/3, ./data:/4"));
   EXPECT_EQ(Mount("a", 0).source(), At("node/db/data"));
   EXPECT_EQ(Mount("a", 1).source(), At("node/data"));
   EXPECT_THAT(Constraints(), ElementsAre("node.id==n2"));
-}
-
-TEST_F(ProjectMountsTest, EarlierDefaultsOnlyWarn) {
-  facts_.keeps_data = false;
-  EXPECT_THAT(Deploy("node", data_).warnings,
-              ElementsAre(AllOf(HasSubstr("c.yaml:2:"), HasSubstr("configs"))));
-  EXPECT_FALSE(Mount().has_bind_options());
-  facts_.nodes.erase("n2");
-  EXPECT_THAT(Deploy("node", data_).warnings, ElementsAre(HasSubstr("create it")));
-  Write("node/data/row");
-  EXPECT_THAT(Deploy("node", data_).warnings, IsEmpty());
 }
 
 TEST_F(ProjectMountsTest, PathsOfOtherFilesAreShownRelativeToTheProject) {
@@ -345,30 +339,6 @@ TEST_F(ProjectMountsTest, EveryPathHasAValidName) {
     }
   }
   EXPECT_NE(NameForPath("s", "./a/b"), NameForPath("s", "./a-b"));
-}
-
-TEST_F(ProjectMountsTest, ServicesThatShareVolumesArePlacedTogether) {
-  Deploy("laptop",
-         Service("a", "v1:/1, share:/n") + Service("b", "v2:/2") +
-             Service("c", "v1:/1, v2:/2",
-                     "depends_on: [b], deploy: {placement: {constraints: [node.id==n2]}}") +
-             Service("d", "v1:/1, v3:/3", "deploy: {mode: global}") +
-             Service("e", "v3:/3, share:/n") +
-             Service("f", "v1:/1", "deploy: {labels: {swarm.volumes: disposable}}") +
-             "volumes: {v1: {}, v2: {}, v3: {}, share: {driver_opts: {type: 9p, device: /x}}}");
-  std::vector<std::string> near;
-  near.reserve(stack_.services.size());
-  for (const auto& [key, service] : stack_.services) {
-    auto labels = service.spec.annotations().labels();
-    near.push_back(labels["swarm.volumes.near"]);
-  }
-  EXPECT_THAT(near, ElementsAre("s_v2", "s_v1", "", "", "", ""));
-  ClusterState state;
-  state.facts.nodes = {facts_.nodes["n1"], facts_.nodes["n2"]};
-  Plan plan = MakePlan(stack_, state, false, WallTime());
-  OrderVolumeUsers(facts_, state, &plan);
-  EXPECT_EQ(plan.services[0].needs.at(0).step, 2U);
-  EXPECT_THAT(plan.services[1].needs, IsEmpty());
 }
 
 }  // namespace

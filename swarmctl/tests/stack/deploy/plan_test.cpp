@@ -32,7 +32,7 @@ class PlanTest : public testing::Test {
       return Status(Code::kNotFound, "no such file");
     };
     const auto project = compose::ReadProject(sources);
-    const auto stack = project.ok() ? convert::ToStack(*project, sources, follows_compose_)
+    const auto stack = project.ok() ? convert::ToStack(*project, sources)
                                     : Result<convert::Stack>(project.status());
     EXPECT_TRUE(stack.ok()) << stack.status();
     return stack.ok() ? MakePlan(*stack, state_, prune, WallTime()) : Plan();
@@ -83,6 +83,7 @@ class PlanTest : public testing::Test {
     pb::EngineDescription& engine = *node.mutable_description()->mutable_engine();
     engine.set_engine_version("oci");
     (*engine.mutable_labels())["swarm.executors"] = "oci";
+    (*engine.mutable_labels())["swarm.allow.by.oci"] = "";
     for (const auto& [type, name] :
          {std::pair("Network", "overlay"), std::pair("Log", "local"), std::pair("Log", "syslog")}) {
       pb::PluginDescription* plugin = engine.add_plugins();
@@ -92,19 +93,16 @@ class PlanTest : public testing::Test {
     return node;
   }
 
-  // Whether keys have Compose's meaning, as in a cluster with defaults 3, or Docker Swarm's.
-  bool follows_compose_ = false;
   ClusterState state_;
 };
 
 TEST_F(PlanTest, ABridgeBecomesAnOverlayUnlessItExists) {
   const std::string file = Web("") + "networks: {default: {driver: bridge}}";
-  follows_compose_ = true;
   EXPECT_EQ(PlanFor(file).networks.at(0).spec.driver_config().name(), "overlay");
-  follows_compose_ = false;
+  AddOciNode().mutable_description()->mutable_engine()->clear_plugins();
   EXPECT_THAT(PlanFor(file).warnings, ElementsAre(HasSubstr("use overlay")));
   Store(file);
-  follows_compose_ = true;
+  state_.facts.nodes.clear();
   EXPECT_THAT(PlanFor(file).warnings, ElementsAre(HasSubstr("stays as it is")));
   EXPECT_FALSE(PlanFor(file).services.at(0).replaces_tasks);
 }
@@ -133,16 +131,11 @@ TEST_F(PlanTest, KeysThatNoNodeSupportsAreNamedWithTheirLines) {
   for (const auto& [keys, reason] : cases) {
     const std::string file = std::string("services:\n web:\n  image: i\n  ") + keys;
     const auto named = ElementsAre(AllOf(HasSubstr("/c.yaml:4:"), HasSubstr(reason)));
-    follows_compose_ = false;
-    EXPECT_THAT(PlanFor(file).warnings, named);
-    EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
-    follows_compose_ = true;
     EXPECT_THAT(PlanFor(file).obstacles, named);
   }
 }
 
 TEST_F(PlanTest, AServiceThatMayRunLaterIsNotRefused) {
-  follows_compose_ = true;
   AddOciNode();
   const std::string placed = "placement: {constraints: [node.hostname==far]}}";
   const std::string file = Web("deploy: {" + placed);
@@ -160,8 +153,17 @@ TEST_F(PlanTest, AServiceThatMayRunLaterIsNotRefused) {
   EXPECT_THAT(PlanFor(file).obstacles, IsEmpty());
 }
 
+TEST_F(PlanTest, ARollbackOnlyWarnsOfAServiceThatRunsNowhere) {
+  AddOciNode();
+  const Plan deployment = PlanFor(Web("gpus: all"));
+  ASSERT_THAT(deployment.obstacles, Not(IsEmpty()));
+  const Plan rollback =
+      CompleteRollbackPlan(static_cast<const rollout::ServicePlan&>(deployment), state_);
+  EXPECT_THAT(rollback.obstacles, IsEmpty());
+  EXPECT_THAT(rollback.warnings, testing::Contains(HasSubstr("GPUs")));
+}
+
 TEST_F(PlanTest, OnePortNumberAtTwoAddressesNeedsTwoNodes) {
-  follows_compose_ = true;
   AddOciNode().mutable_description()->set_hostname("n1");
   const auto file = [](const std::string& of_a, const std::string& of_b) {
     return "services: {a: {image: i, ports: ['10.0.0.1:53:53']" + of_a +

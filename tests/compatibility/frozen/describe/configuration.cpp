@@ -1,4 +1,4 @@
-// Prints the keys of swarmd's YAML file, and the default plugins and settings of each `version`.
+// Prints the keys of swarmd's YAML file, and the built-in plugins with their settings.
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
@@ -76,7 +76,8 @@ void DescribeSetting(const std::string& section, const SettingDescriptor& settin
   }
 }
 
-void DescribeDefaults(const std::string& subject, const config::LoadResult& loaded) {
+void DescribeDefaults(const config::LoadResult& loaded) {
+  const std::string subject = "defaults ";
   for (const std::string& error : loaded.errors) std::cerr << error << '\n';
   SWARM_CHECK(loaded.errors.empty(), "the defaults load");
   Fact(subject,
@@ -121,9 +122,7 @@ void DescribeConfiguration(const Paths& plugin_folders) {
   const auto find = [&](std::string_view name, const Paths&) {
     return registry.Load(name, plugin_folders);
   };
-  DescribeDefaults("defaults 1 ", config::Load("", "", {}, find));
-  DescribeDefaults("defaults 2 ", config::Load("version: 2", "", {}, find));
-  DescribeDefaults("defaults 3 ", config::Load("version: 3", "", {}, find));
+  DescribeDefaults(config::Load("", "", {}, find));
 }
 
 }  // namespace swarm::frozen

@@ -20,6 +20,9 @@ class DockerEngine;  // support/docker_engine.h
 using Words = std::vector<std::string>;
 Words operator+(Words first, const Words& second);
 
+// The flag of `service create` that makes its command run as a process of the machine.
+inline constexpr const char* kAsProcess = "--label=swarm.executor=process";
+
 // Fails the test unless the program has exited with 0, and returns its output.
 std::string Good(const Finished& finished);
 // Runs a script with `sh -c` after the command prefix `place`, such as Member::OnItsHost(). The
@@ -87,6 +90,11 @@ class Member {
 };
 
 // A swarmd in a folder of its own. A test of a single node needs no TestCluster.
+//
+// Its YAML file has `version: 3`, as an installed one does. The built-in plugins differ only where
+// they would reach beyond the node, and only in sections that the test's YAML leaves out. The
+// executor is `process`, because `auto` looks for the machine's engine. A node without a host of
+// its own has no overlay networks, and its web view has a free port.
 class TestNode : public Member {
  public:
   // Nothing runs until Start. The state is in `state` if that is given.
@@ -94,26 +102,28 @@ class TestNode : public Member {
   // If the node still runs, this removes its services, waits for their tasks, and stops it.
   ~TestNode() override;
 
-  // These three settings apply from the next start on. Without ListenOn, no other node can find
-  // this node.
+  // These settings apply from the next start on. Without ListenOn, no other node can find this
+  // node.
   void ListenOn(std::string address) { address_ = std::move(address); }
   void RunThrough(Words prefix) { prefix_ = std::move(prefix); }
   void Configure(std::string yaml) { config_ = std::move(yaml); }
+  // Without the key `version`, swarmd creates a cluster by itself at its first start.
+  void OmitVersion() { omits_version_ = true; }
 
-  // Starts swarmd with these further flags, and returns whether it has become ready. A node that
-  // waits to be unlocked, or to be told which cluster to enter, is not ready but goes on running.
+  // Starts swarmd with these further flags, and returns whether it has become ready. If the node
+  // runs for the first time and waits for a cluster, this runs `swarmctl init`. Otherwise a node
+  // that waits for a cluster, or to be unlocked, is not ready but goes on running.
   bool Start(const Words& flags);
   bool Start() override { return Start({}); }
   // Like Start, with the text of a YAML file, which applies to this start only.
   bool StartWithConfig(const std::string& yaml);
-  // Like Start, but returns whether the node is running, whether ready or waiting.
+  // Like Start, but never runs `swarmctl init`. Returns whether the node runs, ready or waiting.
   bool Launch(const Words& flags = {});
-  // If the configuration has the key `version`, these use `swarmctl init` and `swarmctl join`.
-  // Otherwise they use swarmd's flags.
+  // These use `swarmctl init` and `swarmctl join`.
   bool CreateCluster() override;
   bool Join(const std::string& address, const std::string& token) override;
   // Starts the node with the flags with which it entered its cluster, as a systemd unit would.
-  bool StartAsEntered() { return Start(entry_flags_ + join_flags_); }
+  bool StartAsEntered() { return Start(entry_flags_); }
   bool Stop() override;
   void Kill() override;
 
@@ -145,8 +155,11 @@ class TestNode : public Member {
 
  private:
   friend class TestCluster;
-  bool Run(const Words& flags);
-  bool HasVersion() const { return config_.starts_with("version: "); }
+  enum class Outcome { kReady, kOutside, kNotReady };
+
+  std::string Complete(std::string yaml) const;
+  Outcome Run(const std::string& yaml, const Words& flags);
+  bool StartAndInit(const std::string& yaml, const Words& flags);
   void End();
 
   TemporaryFolder folder_;
@@ -155,7 +168,8 @@ class TestNode : public Member {
   Words host_;
   Words prefix_;
   Words entry_flags_;
-  Words join_flags_;
+  bool omits_version_ = false;
+  bool has_run_ = false;
   DockerEngine* engine_ = nullptr;
   std::unique_ptr<Process> process_;
 };

@@ -31,21 +31,17 @@ enum class Host {
 // In the texts, $FOLDER stands for the node's folder, $ENGINE for the address of its engine, and
 // $PAYLOAD for a folder that this engine can mount.
 struct NodeOptions {
-  std::string name{};  // its hostname; by default n1, n2 and so on
-  Host host = Host::kLoopback;
+  std::string name{};           // its hostname; by default n1, n2 and so on
+  Host host = Host::kLoopback;  // only kOwn and kLan have overlay networks
   // Starts a Docker Engine with the image busybox:latest for this node. Not with Host::kLan.
   bool engine = false;
-  // Puts `version: 2` into the node's YAML file. Such a node begins outside any cluster. It has
-  // overlay networks only with Host::kOwn or Host::kLan.
-  bool version2 = false;
-  bool version3 = false;  // like version2, but a cluster that it creates has defaults 3
   // The entries of plugins.executor, such as "{use: sim}". The default is the node's engine if it
   // has one, and otherwise the process executor.
   std::string executor{};
-  Words plugins{};      // further lines of the section `plugins`, as "network: {use: overlay}"
-  Words yaml{};         // further lines of the file, as "log: {level: debug}"
-  Words prefix{};       // a program that runs swarmd on its host, as `unshare --mount ...`
-  std::string state{};  // its state folder; by default inside the node's folder
+  Words plugins{};            // further lines of the section `plugins`, as "network: {use: cni}"
+  Words yaml{};               // further lines of the file, as "log: {level: debug}"
+  Words prefix{};             // a program that runs swarmd on its host, as `unshare --mount ...`
+  std::string state{};        // its state folder; by default inside the node's folder
   std::string ctl_timeout{};  // swarmctl's --timeout; by default swarmctl is killed after a minute
   Words engine_flags{};       // further flags of its engine
 };

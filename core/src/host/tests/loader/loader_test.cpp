@@ -302,7 +302,8 @@ class LoadedHostTest : public LoaderTest {
  protected:
   std::vector<ConfiguredPlugin> Configure(const std::string& components) {
     std::string text = "plugins:\n  components: [" + components + "]\n";
-    for (const char* section : {"consensus", "store", "proxy", "dispatcher", "ca", "agent"})
+    for (const char* section :
+         {"consensus", "store", "proxy", "dispatcher", "ca", "agent", "network"})
       text += "  " + std::string(section) + ": {use: none}\n";
     text += "  executor: []\n  control: []\n";
     auto result = config::Load(text, "f.yaml", {}, Finder());

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "defaults/defaults.h"
 #include "swarm/task.h"
 #include "swarmkit/v1/objects.pb.h"
 
@@ -28,13 +27,13 @@ class ExecutorNeed {
     kPermission,  // the executor's setting `allow` lacks a needed privilege, device or GPUs
   };
 
-  // `service` is null if the task has no service. If `images_required` is true, a task that names
-  // no executor must run in its image, and not as a plain process (defaults::RequiresImages).
-  ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service, bool images_required);
+  // `service` is null if the task has no service.
+  ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service);
 
   // If empty, the node's default executor runs the task.
   const std::string& name() const { return name_; }
-  // Whether a node's default executor must run images.
+  // Whether a node's default executor must run images. Only a task that names an executor may run
+  // without its image.
   bool needs_images() const { return needs_images_; }
   bool has_domain() const { return has_domain_; }
   bool needs_permission() const { return !permissions_.empty(); }

@@ -30,7 +30,7 @@ inline constexpr std::uint16_t kLastMeshPort = 32'767;
 std::uint16_t MeshPortOf(const pb::Service& service, std::uint16_t target);
 
 // Maps target ports to mesh ports. The endpoint of a service or task stores the map in a field that
-// SwarmKit's protocol lacks. So Docker Engines and earlier releases do not publish these ports,
+// SwarmKit's protocol lacks. So Docker Engines do not publish these ports,
 // clients do not show them, and no request can set them.
 using MeshPorts = std::map<std::uint16_t, std::uint16_t>;
 MeshPorts MeshPortsOf(const pb::Endpoint& endpoint);

@@ -30,8 +30,7 @@ std::optional<bool> EncryptionSetting(const pb::Node& node);
 void SetEncryptionSetting(std::optional<bool> setting, pb::Node* node);
 
 // Fails with the reason if the node must not be part of a cluster that encrypts.
-Status CheckCanEncrypt(const pb::NodeDescription& description, bool is_manager);
-Status CheckCanEncrypt(const pb::Node& node);
+Status CheckCanEncrypt(const pb::NodeDescription& description);
 
 // Whether this network has the option `encrypted`, which works without the cluster's setting.
 bool HasEncryptedOption(const pb::NetworkSpec& spec);

@@ -16,7 +16,7 @@ inline constexpr const char* kDataPathLabel = "swarm.network.data-path";
 // Set if the node knows of other nodes, but has received no gossip from any of them for a while.
 inline constexpr const char* kAloneLabel = "swarm.network.alone";
 // The checks that a node has run: "tunnels mtu/1500 forwarding ports". The value is empty during
-// the first round, and nodes of older releases lack the label.
+// the first round.
 inline constexpr const char* kTriedLabel = "swarm.network.tried";
 // The ports of the routing mesh that fail at this node: "10.0.0.3/8080,30001 self/81 taken-tcp/80".
 // The part before the slash is the address of the node whose tasks do not answer, or one of the

@@ -33,7 +33,7 @@ struct List {
 };
 
 std::string LabelOf(const base::NodePlugins& node, std::string_view release);
-// Returns nothing for a Docker Engine, a swarmd before 0.3.0, and a node without an agent.
+// Returns nothing for a Docker Engine, and for a node without an agent.
 std::optional<List> Of(const docker::swarmkit::v1::Node& node);
 
 // Returns texts such as "agent" and "house-rules 1.2".

@@ -29,9 +29,9 @@ struct TagDigests {
   // The digest to which each tag last resolved in the cluster, keyed by FamiliarImage.
   std::map<std::string, std::string> by_tag;
   // If true, services keep their digests when a tag moves, and a rollback gives them the digests of
-  // its target release.
+  // its target release. False if the leader lacks the plugin images.
   bool are_pinned = false;
-  bool has_nodes_without_pins = false;
+  bool has_nodes_without_pins = false;  // Docker Engines ignore pins
 };
 TagDigests DigestsOfTags(const api::ListImagesResponse& images);
 
@@ -39,9 +39,8 @@ struct RollbackFacts {
   const Services& services;
   std::set<std::string> completed = {};  // the IDs of services whose tasks have exited with 0
   TagDigests tags = {};
-  const Release* newest = nullptr;                 // records which digests the services have now
-  NetworkNames names = {};                         // the names of networks and nodes, by ID
-  std::map<std::string, std::string> spared = {};  // see ServicePlan::spared
+  const Release* newest = nullptr;  // records which digests the services have now
+  NetworkNames names = {};          // the names of networks and nodes, by ID
   std::function<Status(pb::ServiceSpec*)> set_login = nullptr;
 };
 

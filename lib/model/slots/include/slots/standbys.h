@@ -22,10 +22,6 @@ inline constexpr const char* kSilenceTimeoutLabel = "swarm.silence-timeout";
 // addresses of the nodes whose tasks are no longer kept.
 inline constexpr const char* kGivenUpLabel = "swarm.network.given-up";
 
-// Whether the tasks of every unreachable node are kept. With earlier defaults, tasks are kept only
-// if most nodes are lost at once, and only until their standbys have a node.
-constexpr bool IsSilenceReversible(int defaults) { return defaults >= 3; }
-
 // Returns zero if the label is not set.
 Result<Duration> SilenceTimeoutOf(const pb::ClusterSpec& spec);
 

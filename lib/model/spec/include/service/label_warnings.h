@@ -29,9 +29,4 @@ std::vector<std::string> LabelWarnings(const ::docker::swarmkit::v1::ServiceSpec
 std::vector<std::string> LabelWarnings(const ::docker::swarmkit::v1::NodeSpec& spec,
                                        const LabelList* known);
 
-// Returns, sorted, the service's labels that are ignored now, but would take effect if the cluster
-// switched to the set of defaults with the number `defaults`.
-std::vector<std::string> LabelsThatBeginToAct(const ::docker::swarmkit::v1::ServiceSpec& spec,
-                                              const LabelList& known, int defaults);
-
 }  // namespace swarm::services

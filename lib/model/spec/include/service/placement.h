@@ -14,7 +14,6 @@ namespace swarm::services {
 struct ClusterFacts {
   std::vector<::docker::swarmkit::v1::Node> nodes;
   std::map<std::string, std::string> network_drivers;  // by the networks' ids
-  bool requires_images = false;
 };
 
 struct PlacementWarning {
@@ -22,8 +21,8 @@ struct PlacementWarning {
   bool runs_nowhere = false;
 };
 
-// Returns warnings that the image would be ignored, or that no node has the executor or a network
-// driver. `before` is the specification that is replaced, or null.
+// Returns warnings that no node has the executor or a network driver, or that running tasks keep
+// their executor. `before` is the specification that is replaced, or null.
 std::vector<PlacementWarning> PlacementWarnings(const ::docker::swarmkit::v1::ServiceSpec& spec,
                                                 const ::docker::swarmkit::v1::ServiceSpec* before,
                                                 const ClusterFacts& cluster);

@@ -22,6 +22,13 @@ inline constexpr kit::Records<swarmd::v1::Release> kReleases(HistoryKind(kReleas
 // Keyed by service ID.
 inline constexpr kit::Records<swarmd::v1::ServiceVersions> kVersions(
     HistoryKind(kVersionsKind, "service-versions-"));
+// The key is kit::DerivedId of the stack's name.
+inline constexpr kit::Records<swarmd::v1::StoredRollout> kRollouts(
+    {.kind = "swarmd.rollout",
+     .prefix = "swarmd.rollout/",
+     .description = "Releases that are under way",
+     .secret = true,
+     .max_count = kit::kNoLimit});
 
 // The key uses an ID that is derived from the stack's name, because stack names are case-sensitive
 // and the store's names are not.

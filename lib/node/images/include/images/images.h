@@ -69,6 +69,12 @@ class Images {
                                       const std::string& /*manifest*/) noexcept {
     return nullptr;
   }
+  // Returns the VOLUMEs of the image that the task has leased, or else of the image with this
+  // manifest. Returns nothing if the node has neither.
+  virtual std::optional<std::vector<std::string>> VolumesOf(
+      const std::string& /*task_id*/, const std::string& /*manifest*/) const noexcept {
+    return std::nullopt;
+  }
   // Ends the task's lease, if it has one, so that its image can be garbage collected.
   virtual void Release(std::string_view task_id) noexcept = 0;
 };

@@ -35,7 +35,7 @@ class ExecutorBase : public Provides<Executor>, public volumes::DiskVolumeStore 
   void Stop(Function<void()> done) noexcept override;
 
   void Describe(Function<void(Result<pb::NodeDescription>)> done) noexcept final;
-  void Configure(const pb::Node& node) noexcept override;
+  void Configure(const pb::Node& node) noexcept final;
   Result<std::unique_ptr<Controller>> NewController(
       const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept final;
   void SetNetworkKeys(const std::vector<pb::EncryptionKey>& keys) noexcept final;
@@ -50,6 +50,8 @@ class ExecutorBase : public Provides<Executor>, public volumes::DiskVolumeStore 
       const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) = 0;
   // [loop] Creates a controller that can only stop and remove the task.
   virtual std::unique_ptr<ProcessController> ControlOrphan(const std::string& task_id) = 0;
+  // [loop] Returns the mounts of a task that has been started, at their positions in its plan.
+  virtual std::vector<pb::Mount> PlannedMounts(const pb::Task& task) = 0;
   // [any]
   virtual void AddToDescription(pb::NodeDescription* /*description*/) const {}
 

@@ -3,7 +3,6 @@
 // task costs a descriptor and no thread. The "helper program" is the supervisor's executable.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -65,10 +64,6 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   std::string FolderOf(const std::string& task_id) const {
     return rules_.state_dir + "/tasks/" + task_id;
   }
-  // [any] Whether a task fails if one of its networks is unavailable. If false, the task runs with
-  // a note in its logs.
-  bool requires_all_networks() const { return requires_all_networks_; }
-  void set_requires_all_networks(bool required) { requires_all_networks_ = required; }
   // [any] Records that the task has a controller, so that it is no orphan until Unclaim.
   void Claim(const std::string& task_id);
   void Unclaim(const std::string& task_id);
@@ -113,7 +108,6 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   std::vector<std::string> task_parents_{rules_.state_dir + "/tasks"};
   std::unique_ptr<Timer> sweep_;
   std::unique_ptr<Timer> deserted_groups_;
-  std::atomic<bool> requires_all_networks_ = false;
   std::mutex mutex_;
   std::multiset<std::string> claimed_;  // guarded by mutex_
   std::set<std::string> released_;  // guarded by mutex_; the tasks released since the last sweep

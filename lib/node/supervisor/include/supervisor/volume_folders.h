@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "supervisor/setup.h"
 #include "swarm/files.h"
@@ -26,8 +27,22 @@ class VolumeFolders final : public volumes::DiskVolumes {
   Status Mount(const NodeVolume& wanted, Plan* plan);
   // Records a volume's options and labels from a mount, also for a task of an earlier release.
   void Adopt(const NodeVolume& mounted);
+  // Gives the anonymous volumes in the task's folder to its slot: see volumes::kAdoptSlotVolumes.
+  // `mounts` is in the order of the task's plan, which numbers those volumes. After a failure, the
+  // next two functions try again.
+  Status AdoptAnonymousVolumes(const pb::Task& task, const std::vector<pb::Mount>& mounts);
+  // Must succeed before the task's folder is deleted.
+  Status FinishAdoptions(const std::string& task_id);
+  // Must succeed before a volume of this name is created.
+  Status FinishAdoptionOf(const std::string& name);
 
  private:
+  struct Adoption {
+    std::string task_id;
+    std::string folder;
+    NodeVolume volume;
+  };
+
   void List(Listed done) override;
   void Find(const std::string& name, Found done) override;
   void Create(const NodeVolume& volume, Done done) override;
@@ -37,12 +52,15 @@ class VolumeFolders final : public volumes::DiskVolumes {
 
   std::string PathOf(const std::string& name) const { return parent_ + "/" + name; }
   std::string RecordPathOf(const std::string& name) const { return records_ + "/" + name + ".pb"; }
+  // Where an adopted volume has its files if `volumes` is on another file system than `tasks`.
+  std::string AdoptedPathOf(const std::string& name) const { return adopted_ + "/" + name; }
   Result<NodeVolume> ReadRecord(const std::string& name);
   Status WriteRecord(const NodeVolume& record);
   Status WriteFirstRecord(const NodeVolume& volume);
   // Describes the volume as a mount without options would see it.
   NodeVolume Describe(NodeVolume record) const;
   Status CreateFolder(const NodeVolume& volume);
+  Status MoveIn(const Adoption& adoption);
   Status RemoveFolder(const std::string& name);
   Status RemoveFillMarker(const std::string& name);
 
@@ -50,6 +68,8 @@ class VolumeFolders final : public volumes::DiskVolumes {
   const NodeRules& rules_;
   const std::string parent_;
   const std::string records_;
+  const std::string adopted_;
+  std::vector<Adoption> adoptions_;          // those that have not succeeded yet
   std::map<std::string, NodeVolume> cache_;  // the records, by name
   // The names of the volumes that were mounted with options since the executor started.
   std::set<std::string> mounted_with_options_;

@@ -30,8 +30,7 @@ std::optional<Addition> Attached(const google::protobuf::Message& from) {
 docker::swarmkit::v1::LogMessage WarningLine(const std::string& text);
 bool IsWarning(const docker::swarmkit::v1::LogMessage& line);
 
-// Selects log lines. Clients apply the filter too, because Docker Engines and earlier releases send
-// all lines.
+// Selects log lines. Clients apply the filter too, because Docker Engines send all lines.
 class LineFilter {
  public:
   // The error says what is wrong with the pattern.

@@ -10,9 +10,8 @@ inline constexpr std::string_view kMaxPauseLabel = "swarm.backup.max-pause";
 // The prefix of a task's label for data that the task must find on its node. The name of the volume
 // or folder follows. volumes/expectation.h explains the value.
 inline constexpr std::string_view kExpectedPrefix = "swarm.expects:";
-// Marks a task that may share a database's files only with tasks of its own stack. A task without
-// this label belongs to a service from before release 0.5.0, which may go on sharing its data as it
-// did then.
+// Marks a task that may share a database's files only with tasks of its own stack. The leader sets
+// it on each task that writes data, unless its service is a lenient writer (lenient_writers.h).
 inline constexpr std::string_view kStrictWriterLabel = "swarm.strict-writer";
 // A service's label with names of volumes, separated by commas. The service's new volumes are
 // created on the node that has the named volumes, because another service mounts them together.

@@ -13,11 +13,15 @@ namespace swarm::volumes {
 // The agent sets this label in a task's annotations if the task's anonymous volumes belong to its
 // slot. The agent decides once, so the answer is the same after a restart without a manager.
 inline constexpr const char* kSlotVolumesLabel = "swarm.slot-volumes";
+// The value of that label for a task that may have been created without it. The executor then
+// gives the task's existing anonymous volumes to its slot, without stopping the task.
+inline constexpr const char* kAdoptSlotVolumes = "adopt";
 // The agent also sets this label. Each line of its value is the source of a bind mount that is
 // another executor's volume.
 inline constexpr const char* kBorrowedLabel = "swarm.borrowed-volumes";
 
 bool HasSlotVolumes(const pb::Task& task);
+bool AdoptsSlotVolumes(const pb::Task& task);
 bool IsBorrowed(const pb::Task& task, const std::string& folder);
 // Whether the mount is a volume of the driver `local` without options.
 bool IsPlainVolume(const pb::Mount& mount);
@@ -30,6 +34,9 @@ pb::Mount WithSlotSource(const pb::Task& task, pb::Mount mount);
 bool MayNameSlotVolume(const std::string& name);
 // Returns the volume that the mount creates. The mount must have a source.
 NodeVolume VolumeOf(const pb::Mount& mount);
+// Returns the ordinary volume that keeps a task's anonymous volume if the slot cannot adopt it,
+// because the slot's volume `taken` already exists.
+NodeVolume SpareVolume(const NodeVolume& taken, const std::string& task_id);
 
 inline constexpr const char* kNamespaceLabel = "com.docker.stack.namespace";
 

@@ -41,7 +41,7 @@ Status NoSuchServer(const std::string& name);
 Status OnFailure(const Server& server, const std::string& service, const std::string& why,
                  std::vector<std::string>* warnings);
 inline constexpr char kLeaderDoesNotAsk[] =
-    "the leader asks no servers, because it is a Docker Engine, an earlier release, or lacks the "
-    "plugin admission-http";
+    "the leader asks no servers, because it is a Docker Engine or lacks the plugin "
+    "admission-http";
 
 }  // namespace swarm::admission

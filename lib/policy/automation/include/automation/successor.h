@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "defaults/defaults.h"
 #include "slots/hostname.h"
 #include "swarm/task.h"
 #include "swarm/times.h"
@@ -37,9 +36,8 @@ inline std::shared_ptr<Task> SuccessorOf(const Task& old, std::string id, WallTi
   return task;
 }
 
-inline void KeepHostname(const Task& old, const Reader& store, Task* successor) {
-  if (defaults::RestartsTheSameTask(defaults::DefaultsOf(store)))
-    slots::InheritHostname(slots::HostnameToInherit(old), successor);
+inline void KeepHostname(const Task& old, Task* successor) {
+  slots::InheritHostname(slots::HostnameToInherit(old), successor);
 }
 
 }  // namespace swarm::automation

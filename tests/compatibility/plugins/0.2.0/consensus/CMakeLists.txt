@@ -1,4 +1,0 @@
-cmake_minimum_required(VERSION 3.22)
-project(consensus-template LANGUAGES CXX)
-find_package(swarmd REQUIRED)
-swarm_add_plugin(consensus-template)
