@@ -39,11 +39,6 @@ bool UsesExecutor(const Node& item, const std::string& name) {
   return EntryUses(item, name) || EntryUses(item, "executor-" + name);
 }
 
-bool HasExecutor(const Node& list, const std::string& name) {
-  return std::ranges::any_of(list.items,
-                             [&](const Node& item) { return UsesExecutor(item, name); });
-}
-
 // Returns the list `plugins.SECTION`, or null if it is missing or is not a list.
 Node* PluginList(Node& root, std::string_view section) {
   Node* plugins = root.Find("plugins");
@@ -190,14 +185,9 @@ std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
   Node* named = FindPluginEntry(*list, name);
   if (named == nullptr) {
     SetEntryKey(entry, "use", name);
-    named = &*items.insert(items.begin() + position, entry);
+    named = &*items.insert(items.begin() + position, std::move(entry));
   }
   if (is_default) SetEntryKey(*named, "default", "true");
-  // So that such a node can run containers too, for services that ask for them.
-  if (keeps_processes && !HasExecutor(*list, "docker") && !HasExecutor(*list, "oci")) {
-    SetEntryKey(entry, "use", "oci");
-    items.push_back(std::move(entry));
-  }
   return overrides;
 }
 

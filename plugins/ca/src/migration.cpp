@@ -193,7 +193,7 @@ bool SkipPresentDigest(pb::Service* service) {
 }
 
 template <class Change>
-void AddServiceStep(pb::Service service, Change change, MigrationSteps* steps) {
+void AddServiceStep(pb::Service service, const Change& change, MigrationSteps* steps) {
   if (!change(&service)) return;
   steps->push_back({"service " + service.spec().annotations().name(),
                     [id = service.id(), change](Transaction& tx) {

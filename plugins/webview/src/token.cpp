@@ -28,7 +28,12 @@ Result<std::string> ReadToken(InstanceContext& context) {
   Result<std::string> text = ReadFile(files, path);
   if (own && text.status().code() == Code::kNotFound) {
     text = NewToken(*context.runtime().NewRandom());
-    SWARM_RETURN_IF_ERROR(WriteFileAtomically(files, path, *text + "\n", 0600));
+    // A manager must also start on a full disk.
+    if (const Status saved = WriteFileAtomically(files, path, *text + "\n", 0600); !saved.ok()) {
+      context.logger().Warn("the web view's login token cannot be saved, so it ends with swarmd",
+                            {{"error", saved.message()}});
+      return text;
+    }
   }
   if (!text.ok()) return text.status().WithContext("token_file");
   // Remove what editors on Windows add: a byte order mark, and in UTF-16 a zero byte for each

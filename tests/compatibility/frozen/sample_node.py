@@ -129,7 +129,8 @@ class SampleNode(contextlib.ExitStack):
                         "--unix-socket", self.environment["SWARM_SOCKET"], "--data-binary", "@-",
                         "-H", "content-type: application/grpc", "-H", "te: trailers",
                         "http://localhost/docker.swarmkit.v1.Control/" + method],
-                       input=b"\0" + len(message).to_bytes(4) + message, stdout=subprocess.DEVNULL, check=True)
+                       input=b"\0" + len(message).to_bytes(4) + message, stdout=subprocess.DEVNULL,
+                       check=True)
 
     def start_webhook(self):
         server = self.enter_context(http.server.HTTPServer(("127.0.0.1", 0), Webhook))

@@ -333,11 +333,11 @@ TEST_F(ConfigTest, ProcessIsTheDefaultOnlyIfAskedFor) {
   EXPECT_THAT(Executors("[{use: auto, engine: x}]"), HasSubstr("unknown key \"engine\""));
 }
 
-TEST_F(ConfigTest, ANodeThatRanProcessesKeepsItsDefaultAndGainsContainers) {
+TEST_F(ConfigTest, ANodeThatRanProcessesKeepsItsExecutors) {
   const auto executors = [this](const std::string& list) { return Executors(list, {}, "process"); };
-  EXPECT_EQ(executors(""), "process* oci ");
-  EXPECT_EQ(executors("[{use: auto}]"), "process* oci ");
-  EXPECT_EQ(executors("[{use: defaults}, {use: sim}]"), "process* sim oci ");
+  EXPECT_EQ(executors(""), "process* ");
+  EXPECT_EQ(executors("[{use: auto}]"), "process* ");
+  EXPECT_EQ(executors("[{use: defaults}, {use: sim}]"), "process* sim ");
   EXPECT_EQ(executors("[{use: defaults}, {use: docker}]"), "process* docker ");
   EXPECT_EQ(executors("[{use: docker}, {use: defaults}]"), "docker* process ");
 }

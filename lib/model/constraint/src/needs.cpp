@@ -141,7 +141,9 @@ std::string ExecutorNeed::Advice(Lack lack) const {
                "a default executor that runs images (on an upgraded node, remove the file "
                "default-executor from its state folder and restart swarmd; otherwise change "
                "plugins.executor in its YAML file. To run as a process, the service needs ") +
-           (has_command_ ? "" : "a command and ") + "the label swarm.executor=process)";
+           (has_command_ ? "" : "a command and ") +
+           "the label swarm.executor=process, or the name of the node's external executor. In a "
+           "stack, put the label into the Compose file)";
   }
   if (no_network_ || has_domain_) {
     return "a node that runs swarmd" + (name_.empty() ? "" : " with executor " + ShownName(name_)) +
