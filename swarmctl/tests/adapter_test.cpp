@@ -64,8 +64,8 @@ TEST_F(AdapterTest, StatusReportsALeadingEngineAsAProblem) {
                                  HasSubstr("rules for data and access do not hold"),
                                  HasSubstr("systemctl restart swarmd   # on m1"),
                                  HasSubstr("Not checked: all nodes and services")));
-  EXPECT_THAT(Run({"info"}).out, HasSubstr("The leader d1 is a Docker Engine"));
-  EXPECT_THAT(Run({"problem", "ls"}).out, HasSubstr("The leader d1 is a Docker Engine"));
+  EXPECT_THAT(Run({"info"}).err, HasSubstr("the leader is a Docker Engine (d1)"));
+  EXPECT_THAT(Run({"problem", "ls"}).err, HasSubstr("the leader is a Docker Engine (d1)"));
   SetManagers({"d1", "d2"});
   EXPECT_THAT(Run({"status"}).out, HasSubstr("swarmctl node promote NODE"));
 }

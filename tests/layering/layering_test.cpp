@@ -211,6 +211,8 @@ TEST_F(LayeringTest, OnlyTheListedFoldersKnowLocalVolumes) {
           "plugins/executor-external", "plugins/executor-oci",
           // These relay, authorise and record the calls about volumes.
           "plugins/task-streams", "plugins/access", "plugins/audit",
+          // This migrates stored services, and records who may go on sharing data.
+          "plugins/ca",
           // These make such calls.
           "plugins/backup", "plugins/dockerapi", "plugins/usage", "plugins/webview", "swarmctl"));
 }

@@ -31,5 +31,7 @@ Status CheckLeaderHas(Client& client, const peers::Ability& ability);
 
 // Every grant may make this call.
 Result<std::vector<pb::Node>> ListManagerNodes(Client& client);
+// Returns the leader if it is a Docker Engine, and otherwise null.
+const pb::Node* LeadingEngineAmong(const std::vector<pb::Node>& managers);
 
 }  // namespace swarm::ctl

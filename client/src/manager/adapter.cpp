@@ -8,8 +8,6 @@
 
 #include "peers/peers.h"
 #include "plugin_list/plugin_list.h"
-#include "swarm/problems.h"
-#include "swarmd/v1/problems.pb.h"
 
 namespace swarm::ctl {
 namespace {
@@ -32,11 +30,6 @@ const pb::Node* LeaderAmong(const Managers& managers) {
   const auto leader = std::ranges::find_if(
       managers, [](const pb::Node& node) { return node.manager_status().leader(); });
   return leader == managers.end() ? nullptr : &*leader;
-}
-
-const pb::Node* LeadingEngineAmong(const Managers& managers) {
-  const pb::Node* leader = LeaderAmong(managers);
-  return leader != nullptr && IsEngine(*leader) ? leader : nullptr;
 }
 
 Status Refusal(const peers::Ability& ability, std::string_view reason) {
@@ -65,29 +58,6 @@ Status RefusalAmong(const Managers& managers, const peers::Ability& ability) {
                                       ability));
 }
 
-swarmd::v1::ListProblemsResponse ProblemsUnder(const pb::Node& engine, const Managers& managers) {
-  swarmd::v1::ListProblemsResponse out;
-  swarmd::v1::ListedProblem& problem = *out.add_problems();
-  problem.set_key(ProblemKey("cluster", "leader", "docker-engine"));
-  problem.set_severity("degraded");
-  problem.set_urgent(true);
-  problem.set_text(std::format(
-      "The leader {} is a Docker Engine, so swarmd's rules for data and access do not hold: a task "
-      "can start without its data, admission servers are not asked, and a task that mounts "
-      "Docker's socket gets full access. "
-      "Start or promote a swarmd manager. It takes over the leadership by itself.",
-      plugin_list::NameOf(engine)));
-  const auto ours = std::ranges::find_if_not(managers, IsEngine);
-  if (ours == managers.end()) {
-    problem.set_command("swarmctl node promote NODE   # a node that runs swarmd");
-  } else {
-    problem.set_command("systemctl restart swarmd   # on " + plugin_list::NameOf(*ours));
-    problem.set_run_on(ours->id());
-  }
-  out.add_unchecked("all nodes and services, because a Docker Engine reports no problems");
-  return out;
-}
-
 }  // namespace
 
 Result<std::vector<pb::Node>> ListManagerNodes(Client& client) {
@@ -98,14 +68,15 @@ Result<std::vector<pb::Node>> ListManagerNodes(Client& client) {
   return Managers(found.nodes().begin(), found.nodes().end());
 }
 
+const pb::Node* LeadingEngineAmong(const Managers& managers) {
+  const pb::Node* leader = LeaderAmong(managers);
+  return leader != nullptr && IsEngine(*leader) ? leader : nullptr;
+}
+
 Result<Payload> Adapt(Client& client, std::string_view method, const Status& error) {
   if (error.cause() != Cause::kUnknownMethod) return error;
   if (std::ranges::contains(kEmptyIfLacking, method)) return Payload::FromBytes("");
-  if (method != "/swarmd.v1.Problems/ListProblems") return ExplainLack(client, method, error);
-  SWARM_ASSIGN_OR_RETURN(const Managers managers, ListManagerNodes(client));
-  const pb::Node* engine = LeadingEngineAmong(managers);
-  if (engine == nullptr) return RefusalAmong(managers, *peers::AbilityOf(method));
-  return Payload::Of(ProblemsUnder(*engine, managers));
+  return ExplainLack(client, method, error);
 }
 
 Status ExplainLack(Client& client, std::string_view method, const Status& error) {

@@ -4,14 +4,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "access/remote.h"
 #include "base/strings.h"
 #include "cli/errors.h"
 #include "manager/adapter.h"
 #include "monitoring/problem_text.h"
+#include "peers/peers.h"
+#include "plugin_list/plugin_list.h"
 #include "swarm/problems.h"
 
 namespace swarm::ctl {
@@ -104,9 +108,39 @@ Findings WithoutLeader(const std::optional<ListManagersResponse>& managers, cons
   return out;
 }
 
-Result<Findings> FindingsIn(Invocation& run, const Result<Payload>& reply) {
-  const Result<Payload> answer =
-      reply.ok() ? reply : Adapt(run.client, kListProblems, reply.status());
+// A Docker Engine reports no problems, but its leadership is one.
+swarmd::v1::ListProblemsResponse ProblemsUnder(const pb::Node& engine,
+                                               const std::vector<pb::Node>& managers) {
+  swarmd::v1::ListProblemsResponse out;
+  ListedProblem& problem = *out.add_problems();
+  problem.set_key(ProblemKey("cluster", "leader", "docker-engine"));
+  problem.set_severity("degraded");
+  problem.set_urgent(true);
+  problem.set_text(std::format(
+      "The leader {} is a Docker Engine, so swarmd's rules for data and access do not hold: a task "
+      "can start without its data, admission servers are not asked, and a task that mounts "
+      "Docker's socket gets full access. "
+      "Start or promote a swarmd manager. It takes over the leadership by itself.",
+      plugin_list::NameOf(engine)));
+  const auto ours =
+      std::ranges::find_if_not(managers, &peers::IsDockerEngine, &pb::Node::description);
+  if (ours == managers.end()) {
+    problem.set_command("swarmctl node promote NODE   # a node that runs swarmd");
+  } else {
+    problem.set_command("systemctl restart swarmd   # on " + plugin_list::NameOf(*ours));
+    problem.set_run_on(ours->id());
+  }
+  out.add_unchecked("all nodes and services, because a Docker Engine reports no problems");
+  return out;
+}
+
+Result<Findings> FindingsIn(Invocation& run, const Result<Payload>& answer) {
+  if (IsLacking(answer.status())) {
+    SWARM_ASSIGN_OR_RETURN(const auto managers, ListManagerNodes(run.client));
+    const pb::Node* engine = LeadingEngineAmong(managers);
+    if (engine == nullptr) return ExplainLack(run.client, kListProblems, answer.status());
+    return Findings{ProblemsUnder(*engine, managers)};
+  }
   if (answer.status().cause() == Cause::kNoLeader)
     return WithoutLeader(ManagersKnownToAny(run), answer.status());
   SWARM_RETURN_IF_ERROR(answer.status());
