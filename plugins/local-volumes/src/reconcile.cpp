@@ -78,7 +78,15 @@ bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, WallTime no
   const TaskPtr task = LastUserOf(store, *copy);
   if (!task) return false;
   if (task->node_id != copy->node_id()) {
-    if (is_new) claim.add_departed_slots(task->slot);
+    // A leading Docker Engine may have started the task on a node that lists no volumes, so only
+    // this list shows that the task has left its data.
+    const auto slot = std::ranges::find(*claim.mutable_slots(), task->slot);
+    const NodePtr node = store.Get<pb::Node>(task->node_id);
+    const bool has_left = slot != claim.mutable_slots()->end() && IsCurrent(*copy) && node &&
+                          !ServesVolumes(*node) && IsWanted(*task) &&
+                          task->status.state == pb::RUNNING;
+    if (has_left) claim.mutable_slots()->erase(slot);
+    if (is_new || has_left) claim.add_departed_slots(task->slot);
     return false;
   }
   if (in_use && IsWanted(*task)) copy->set_state(Copy::PRESENT);

@@ -59,6 +59,25 @@ TEST_F(LocalVolumesTest, DataThatStayedBehindUnderAnotherLeaderIsReported) {
   EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
 }
 
+TEST_F(LocalVolumesTest, AnImagesVolumeThatStayedBehindIsReportedWithoutAListOfTheNewNode) {
+  AddOnN1("db", {});
+  NodeVolume files = Listed("db.1.files");
+  files.set_kind(NodeVolume::SLOT);
+  files.mutable_slot()->set_service_id("db");
+  files.mutable_slot()->set_number(1);
+  files.mutable_slot()->set_target("/files");
+  Report("n1", {files});
+  EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
+  world_.EditNode(
+      "n2", [](pb::Node& node) { node.mutable_description()->mutable_engine()->clear_labels(); });
+  world_.EditTask(world_.Wanted("db").at(0)->id, [](Task& task) {
+    task.node_id = "n2";
+    task.status.state = pb::RUNNING;
+  });
+  Report("n1", {files});
+  EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("db.1.files on node n1"));
+}
+
 Result<Plan> RestoreDataOfN1(Transaction& tx, const api::LocalVolumeRequest& /*request*/) {
   api::ImportLocalVolumeRequest request;
   *request.add_restored() = GetCopy(tx, "data", "n1").value_or(Copy());
