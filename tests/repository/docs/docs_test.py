@@ -15,7 +15,7 @@ LABEL_TABLE = ROOT / "lib/model/spec/src/label_table.cpp"
 VERSION = r"\d+\.\d+\.\d+"
 PATH = r"([\w.-]+/)+([A-Za-z][\w.-]*)?|[\w-]+\.(cpp|h|md|proto|py|txt)"
 GENERATED_PAGES = ("commands.md", "settings.md")
-REFERENCE_WORDS = 61_000
+REFERENCE_WORDS = 59_500
 
 
 def files(top: Path, suffixes: tuple[str, ...], without: tuple[str, ...] = ()) -> Iterator[Path]:
