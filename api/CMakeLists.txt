@@ -6,6 +6,7 @@ file(GLOB sources CONFIGURE_DEPENDS
 
 # One command for each file, so that a change compiles only the sources that use that file.
 set(generated)
+set(calls)
 set(names)
 set(with_commands)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
@@ -29,13 +30,18 @@ foreach(source ${sources})
     DEPENDS ${source}
     DEPFILE ${stem}.d
     COMMENT "Generating the code of ${proto}")
+  file(STRINGS ${source} has_services REGEX "^service ")
+  if(has_services)
+    swarm_generate_calls(${source} ${stem})
+    list(APPEND calls ${stem}.calls.h)
+  endif()
 endforeach()
 # Protobuf cannot list the files that a program has.
 file(CONFIGURE OUTPUT api_files.h CONTENT
   "#pragma once\nnamespace swarm {\ninline constexpr const char* kApiFiles[] = {\n${names}};
 inline constexpr const char* kApiFilesWithCommands[] = {\n${with_commands}};\n}\n")
 
-add_library(swarm_api SHARED ${generated} src/any_text.cpp)
+add_library(swarm_api SHARED ${generated} ${calls} src/any_text.cpp)
 add_library(swarm::api ALIAS swarm_api)
 target_include_directories(swarm_api SYSTEM PUBLIC
   $<BUILD_INTERFACE:${CMAKE_CURRENT_BINARY_DIR}>
@@ -89,7 +95,7 @@ install(TARGETS swarm_api EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBD
   COMPONENT libraries NAMELINK_COMPONENT headers)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/swarmkit ${CMAKE_CURRENT_BINARY_DIR}/etcd
         ${CMAKE_CURRENT_BINARY_DIR}/swarmd ${CMAKE_CURRENT_BINARY_DIR}/sdk
-  DESTINATION include/swarm/api COMPONENT headers FILES_MATCHING PATTERN "*.pb.h")
+  DESTINATION include/swarm/api COMPONENT headers FILES_MATCHING PATTERN "*.pb.h" PATTERN "*.calls.h")
 
 swarm_add_test(wire_test LABEL unit SOURCES tests/wire_test.cpp
   ENVIRONMENT "SWARM_WIRE_GOLDEN=${CMAKE_CURRENT_SOURCE_DIR}/tests/wire.golden")

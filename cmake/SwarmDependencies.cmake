@@ -10,6 +10,7 @@ set(re2_FOUND TRUE)
 find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
+find_package(fmt CONFIG REQUIRED)
 find_package(yaml-cpp CONFIG REQUIRED)
 if(NOT TARGET yaml-cpp::yaml-cpp) # before version 0.8
   add_library(yaml-cpp::yaml-cpp ALIAS yaml-cpp)

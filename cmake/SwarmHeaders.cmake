@@ -2,7 +2,7 @@
 # DISABLE_PRECOMPILE_HEADERS. A change of a header that is named here compiles nearly everything again.
 set(SWARM_HEADERS_narrow
   algorithm array atomic charconv chrono condition_variable deque filesystem functional map memory mutex
-  optional set span sstream string thread unordered_map unordered_set utility variant vector
+  optional ranges set span sstream string thread unordered_map unordered_set utility variant vector fmt/core.h
   swarmkit/v1/objects.pb.h swarm/bind.h swarm/files.h swarm/plugin.h swarm/rpc_typed.h swarm/store.h)
 set(SWARM_HEADERS_wide ${SWARM_HEADERS_narrow}
   future nlohmann/json.hpp google/protobuf/util/message_differencer.h swarmkit/v1/control.pb.h)
@@ -51,7 +51,7 @@ function(swarm_add_header_provider name set optimised)
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${SWARM_EMPTY_SOURCE})
   # It does not link the core, which uses it.
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/core/include)
-  target_link_libraries(${name} PRIVATE swarm::api PkgConfig::absl swarm_warnings)
+  target_link_libraries(${name} PRIVATE swarm::api PkgConfig::absl fmt::fmt swarm_warnings)
   if(set STREQUAL test)
     target_link_libraries(${name} PRIVATE GTest::gtest GTest::gmock)
   endif()

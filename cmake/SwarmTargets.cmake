@@ -69,6 +69,16 @@ function(swarm_add_library name)
   target_link_libraries(${name} PUBLIC swarm::core ${ARG_LINK} PRIVATE swarm_warnings)
 endfunction()
 
+# swarm_generate_calls(<proto> <stem>): the command that writes <stem>.calls.h, with the file's methods.
+function(swarm_generate_calls proto stem)
+  set(script ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/GenerateCalls.cmake)
+  cmake_path(GET proto FILENAME name)
+  add_custom_command(OUTPUT ${stem}.calls.h
+    COMMAND ${CMAKE_COMMAND} -DPROTO=${proto} -DSTEM=${stem} -P ${script}
+    DEPENDS ${proto} ${script}
+    COMMENT "Generating the calls of ${name}")
+endfunction()
+
 # swarm_add_protocol(<name> <stem>): a static library of the code that protoc makes of proto/<stem>.proto.
 function(swarm_add_protocol name stem)
   set(generated ${CMAKE_CURRENT_BINARY_DIR}/${stem}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/${stem}.pb.h)
@@ -78,7 +88,8 @@ function(swarm_add_protocol name stem)
     COMMAND protobuf::protoc --proto_path=${folder} --cpp_out=${CMAKE_CURRENT_BINARY_DIR} ${folder}/${stem}.proto
     DEPENDS ${folder}/${stem}.proto
     COMMENT "Generating the code of ${stem}.proto")
-  add_library(${name} STATIC ${generated})
+  swarm_generate_calls(${folder}/${stem}.proto ${CMAKE_CURRENT_BINARY_DIR}/${stem})
+  add_library(${name} STATIC ${generated} ${CMAKE_CURRENT_BINARY_DIR}/${stem}.calls.h)
   target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf)
   target_compile_options(${name} PRIVATE -w -g0)
@@ -98,6 +109,11 @@ function(swarm_generate_protocol id folder)
     COMMAND ${CMAKE_COMMAND} -DSTEM=${out} -P ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/EmbedProtocol.cmake
     DEPENDS ${files}
     COMMENT "Generating the protocol of ${id}")
+  foreach(proto ${ARGN})
+    cmake_path(REMOVE_EXTENSION proto LAST_ONLY OUTPUT_VARIABLE stem)
+    swarm_generate_calls(${folder}/${proto} ${out}/${stem})
+    list(APPEND headers ${out}/${stem}.calls.h)
+  endforeach()
   add_library(${id}_protocol STATIC ${sources} ${headers})
   target_include_directories(${id}_protocol SYSTEM PUBLIC ${out})
   target_link_libraries(${id}_protocol PUBLIC swarm::api)

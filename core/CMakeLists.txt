@@ -14,9 +14,12 @@ target_include_directories(swarm_core
          $<BUILD_INTERFACE:${CMAKE_CURRENT_BINARY_DIR}/include>
          $<INSTALL_INTERFACE:include>
   PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/src)
+# Our own code formats with the compiled fmt, because std::format costs each unit up to a second. The SDK does not use it.
+target_link_libraries(swarm_core PUBLIC $<BUILD_INTERFACE:fmt::fmt>)
 target_link_libraries(swarm_core
   PUBLIC swarm::api PkgConfig::absl
-  PRIVATE swarm_basics swarm_warnings gRPC::grpc++ PkgConfig::absl_sync PkgConfig::nghttp2 spdlog::spdlog yaml-cpp::yaml-cpp
+  PRIVATE swarm_basics swarm_warnings gRPC::grpc++ PkgConfig::absl_strings PkgConfig::absl_sync
+          PkgConfig::nghttp2 spdlog::spdlog yaml-cpp::yaml-cpp
           OpenSSL::SSL OpenSSL::Crypto Boost::boost Boost::filesystem Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_features(swarm_core PUBLIC cxx_std_23)
 set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core_library)

@@ -11,6 +11,8 @@
 #include "rpc/network.h"
 #include "runtime/production.h"
 #include "swarm/files.h"
+#include "swarm_executor.calls.h"
+#include "swarmd/v1/plugins.calls.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_executor_external;
 
@@ -179,26 +181,26 @@ Result<wire::HealthResult> ProgramRig::CheckHealth(const std::string& task_id,
     request.add_command(word);
   return WaitFor<Result<wire::HealthResult>>([&](auto done) {
     program.loop()->Post([&, done = std::move(done)]() mutable {
-      program.Call<wire::HealthResult>("CheckHealth", request, timeout, std::move(done));
+      program.Call(wire::Executor::kCheckHealth, request, timeout, std::move(done));
     });
   });
 }
 
 Result<Payload> ProgramRig::CallPlugins(const std::string& method, Payload request) {
-  const auto call = std::make_shared<fakes::MemoryCall>("/swarmd.v1.Plugins/" + method, Identity(),
-                                                        Listener::kLocal);
+  const auto call = std::make_shared<fakes::MemoryCall>(method, Identity(), Listener::kLocal);
   return WaitFor<Result<Payload>>(
       [&](auto done) { router_.Call(call, std::move(request), std::move(done)); });
 }
 
 api::Plugin ProgramRig::State() {
-  return (*CallPlugins("ListPlugins", {})->As<api::ListPluginsResponse>())->plugins(0);
+  return (*CallPlugins(api::Plugins::kListPlugins.path, {})->As<api::ListPluginsResponse>())
+      ->plugins(0);
 }
 
 Status ProgramRig::Replace() {
   api::RestartPluginRequest request;
   request.set_name("tested");
-  return CallPlugins("RestartPlugin", Payload::Of(std::move(request))).status();
+  return CallPlugins(api::Plugins::kRestartPlugin.path, Payload::Of(std::move(request))).status();
 }
 
 bool ProgramRig::SignalAndAwaitNext(int signal) {

@@ -8,11 +8,10 @@ file(CONFIGURE OUTPUT remote_script.inc CONTENT "R\"sh(@script@@plugins_script@)
 add_library(swarm_ctl OBJECT src/run.cpp ${sources})
 target_include_directories(swarm_ctl PUBLIC src)
 target_include_directories(swarm_ctl SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 target_link_libraries(swarm_ctl PUBLIC swarm_client swarm_cfssl swarm_changes swarm_base swarm_pki
-  swarm_access_roles swarm_network_report swarm_rollout swarm_spec swarm_task_counts swarm_task_output swarm_template swarm_validation swarm_volume_verdicts
+  swarm_access_roles swarm_model swarm_network_report swarm_rollout swarm_spec swarm_task_counts swarm_task_output swarm_template swarm_validation swarm_volume_verdicts
   PRIVATE swarm_admission_servers swarm_backup_file swarm_conditions swarm_core_internal swarm_domains swarm_fields swarm_plugin_list swarm_privileges swarm_registry swarm_supervisor swarm_wal
-          PkgConfig::absl_strings PkgConfig::archive yaml-cpp::yaml-cpp swarm_warnings)
+          PkgConfig::absl_strings swarm_tar yaml-cpp::yaml-cpp swarm_warnings)
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 
 add_executable(swarmctl src/main.cpp)
@@ -30,7 +29,7 @@ swarm_add_test(swarmctl_test LABEL unit
           tests/events_test.cpp tests/json_test.cpp tests/logs_test.cpp tests/network_check_test.cpp tests/observer_test.cpp tests/output_test.cpp tests/run_test.cpp
           tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp tests/plugins_test.cpp
           tests/described_commands_test.cpp tests/guards_test.cpp tests/local_volumes_test.cpp tests/adapter_test.cpp tests/release_day_test.cpp
-          tests/upgrade_order_test.cpp tests/backup_key_test.cpp
+          tests/upgrade_order_test.cpp tests/backup_key_test.cpp tests/one_off_job_test.cpp
   LINK swarm_ctl swarm_core_internal swarm_spec_fields)
 
 swarm_add_folders(tests/*)

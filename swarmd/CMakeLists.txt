@@ -1,10 +1,11 @@
 # swarmd: arguments and composition only.
 add_subdirectory(metrics)
+add_subdirectory(standard)
 add_executable(swarmd
   src/allocator.cpp src/flags.cpp src/inspect.cpp src/machine.cpp src/main.cpp src/monitoring.cpp
   src/plugin_finder.cpp src/run.cpp src/service_manager.cpp src/default_executor.cpp src/watchdog.cpp)
 target_link_libraries(swarmd PRIVATE swarm_core_internal swarm_spec swarm_http_server
-  swarm_machine_check swarm_metrics swarm_base swarm_warnings swarm_malloc Threads::Threads)
+  swarm_machine_check swarm_metrics swarm_standard swarm_base swarm_warnings swarm_malloc Threads::Threads)
 target_compile_definitions(swarmd PRIVATE SWARM_VERSION="${PROJECT_VERSION}"
   SWARM_PLUGIN_DIR="${CMAKE_INSTALL_LIBDIR}/swarmd/plugins")
 swarm_install_program(swarmd)

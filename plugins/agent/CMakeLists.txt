@@ -10,9 +10,10 @@ swarm_add_plugin(agent
           src/disk_space.cpp src/node_conditions.cpp src/node_monitor.cpp src/manager_search.cpp
           src/restart_rules.cpp src/shutdown.cpp src/worker_reboot.cpp src/worker_restarts.cpp
           src/local_calls.cpp src/local_stream.cpp src/own_tasks_unit.cpp src/port_check.cpp
-          src/kept_output.cpp src/output_archive.cpp src/output_scan.cpp
-  LINK swarm::api swarm_attachment swarm_conditions swarm_network_report swarm_constraint swarm_peers swarm_reasons swarm_slots swarm_jobs swarm_csi swarm_base swarm_task_link swarm_template
-       swarm_volume_mounts swarm_task_io swarm_own_tasks swarm_plugin_list swarm_privileges swarm_mesh swarm_task_output)
+          src/kept_output.cpp src/output_archive.cpp src/output_scan.cpp src/health_pause.cpp src/worker_steps.cpp
+  LINK swarm::api swarm_attachment swarm_conditions swarm_network_report swarm_constraint swarm_peers swarm_model swarm_slots swarm_jobs swarm_csi swarm_base swarm_task_link swarm_template
+       swarm_volume_mounts swarm_task_io swarm_own_tasks swarm_plugin_list swarm_privileges swarm_mesh swarm_task_output
+       swarm_coroutines swarm_pause_record)
 
 swarm_add_test(agent_parts_test LABEL unit
   SOURCES tests/bolt_tasks_test.cpp tests/state_machine_test.cpp tests/task_log_test.cpp tests/dependencies_test.cpp
@@ -21,7 +22,7 @@ swarm_add_test(agent_parts_test LABEL unit
 swarm_add_test(agent_test LABEL unit
   SOURCES tests/logs_test.cpp tests/networks_test.cpp tests/session_test.cpp tests/tasks_test.cpp tests/volumes_test.cpp
           tests/streams_test.cpp tests/local_volumes_test.cpp tests/slot_order_test.cpp
-          tests/reboot_test.cpp tests/restarts_test.cpp
+          tests/reboot_test.cpp tests/restarts_test.cpp tests/task_steps_test.cpp
   LINK agent_lib swarm_attachment_fakes swarm_csi_fake swarm_fakes swarm_core_internal swarm_test_support spdlog::spdlog)
 swarm_add_test(agent_usage_test LABEL unit SOURCES tests/disks_test.cpp tests/kept_output_test.cpp tests/port_check_test.cpp tests/usage_test.cpp
   LINK agent_lib swarm_fakes)

@@ -5,6 +5,7 @@
 
 #include "automation/label_admission.h"
 #include "autoscaler.h"
+#include "model/options.h"
 #include "prometheus.h"
 #include "swarm/component.h"
 #include "swarm/fingerprint.h"
@@ -96,13 +97,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateAdmission(swarm::InstanceC
 }
 
 swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& /*host*/) {
-  return swarm::DeclareLabels({{"swarm.autoscale.min"},
-                               {"swarm.autoscale.max"},
-                               {"swarm.autoscale.cpu"},
-                               {"swarm.autoscale.memory"},
-                               {"swarm.autoscale.query"},
-                               {"swarm.autoscale.target"},
-                               {"swarm.autoscale.cooldown"}});
+  return swarm::option::DeclareOptionsOf("autoscaler");
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {

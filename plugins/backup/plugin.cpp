@@ -4,6 +4,7 @@
 #include "base/bundled.h"
 #include "machine_check/check.h"
 #include "machine_check/probes.h"
+#include "model/options.h"
 #include "problems.h"
 #include "repository_service.h"
 #include "restore.h"
@@ -30,11 +31,7 @@ Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext& /*host*/) {
 }
 
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext& /*host*/) {
-  std::vector<KnownLabel> labels;
-  for (const char* name :
-       {"", ".schedule", ".keep", ".max-pause", ".dump", ".dump-path", ".check", ".check-timeout"})
-    labels.push_back({kPrefix + std::string(name)});
-  return DeclareLabels(std::move(labels));
+  return option::DeclareOptionsOf("backup");
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {

@@ -3,7 +3,7 @@ swarm_add_plugin(dispatcher
           src/dispatcher.cpp src/feed.cpp src/given_up_nodes.cpp src/hub.cpp src/mass_loss.cpp src/options.cpp
           src/reports.cpp src/sessions.cpp src/write_queue.cpp src/name_directory.cpp
           src/silent_machines.cpp
-  LINK swarm::api swarm_constraint swarm_peers swarm_reasons swarm_slots swarm_spec swarm_secret_driver swarm_base swarm_task_wire
+  LINK swarm::api swarm_constraint swarm_peers swarm_model swarm_slots swarm_spec swarm_secret_driver swarm_base swarm_task_wire
        swarm_conditions swarm_restore_record swarm_attachment swarm_network_report)
 
 swarm_add_test(dispatcher_test LABEL unit

@@ -18,7 +18,7 @@ swarm_add_plugin(dockerapi
           ${images} ${rights} ${tasks}
   LINK swarm::api swarm_access_roles swarm_admission_servers swarm_audit_roles swarm_base swarm_changes swarm_classic
        swarm_engine_client swarm_http swarm_http_server swarm_pki swarm_privileges swarm_registry
-       swarm_reasons swarm_slots swarm_images_role
+       swarm_model swarm_slots swarm_images_role
        swarm_spec swarm_volume_roles PkgConfig::absl_strings
        swarm_coroutines swarm_own_tasks swarm_task_io swarm_task_link)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")

@@ -4,7 +4,7 @@ swarm_add_plugin(engine-pool
           src/manager_registry.cpp src/options.cpp src/pool.cpp src/preflight.cpp src/probe.cpp
           src/sources.cpp src/supervision.cpp src/takeover.cpp src/worker_pool.cpp
           src/worker_registry.cpp
-  LINK swarm::api swarm_engine_client swarm_pki swarm_base)
+  LINK swarm::api swarm_engine_client swarm_pki swarm_base swarm_model)
 swarm_add_test(engine_pool_test LABEL unit
   SOURCES tests/addresses_test.cpp tests/host_changes_test.cpp tests/preflight_test.cpp
           tests/sources_test.cpp tests/supervision_test.cpp tests/takeover_test.cpp

@@ -2,8 +2,8 @@
 
 #include "directory.h"
 #include "host_service.h"
-#include "labels.h"
 #include "manager_pool.h"
+#include "model/options.h"
 #include "swarm/fingerprint.h"
 #include "swarm/known_labels.h"
 #include "worker_pool.h"
@@ -34,7 +34,7 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 };
 
 swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext&) {
-  return swarm::DeclareLabels({{swarm::engine_pool::kMayHost, swarm::LabelPlace::kNode}});
+  return swarm::option::DeclareOptionsOf("engine-pool");
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {

@@ -1,4 +1,3 @@
-pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 swarm_add_plugin(executor-docker
   SOURCES src/allowance.cpp src/connect.cpp src/core.cpp src/create_body.cpp src/describe.cpp
           src/docker_controller.cpp src/docker_executor.cpp src/event_stream.cpp src/file_access.cpp
@@ -8,8 +7,8 @@ swarm_add_plugin(executor-docker
           src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp
           src/stop.cpp src/sweep.cpp src/image_loader.cpp src/access.cpp src/archives.cpp
           src/exec.cpp src/engine_volumes.cpp
-  LINK swarm_jobs swarm_reasons swarm_slots swarm_task_output swarm_engine_client swarm_images_role swarm_spec swarm_privileges swarm_attachment
-       swarm_base swarm_coroutines swarm_registry swarm_task_io swarm_disk_volumes PkgConfig::archive)
+  LINK swarm_jobs swarm_model swarm_slots swarm_task_output swarm_engine_client swarm_images_role swarm_spec swarm_privileges swarm_attachment
+       swarm_base swarm_coroutines swarm_registry swarm_task_io swarm_disk_volumes swarm_tar)
 
 # Runs in containers, with whatever files they have.
 add_executable(swarm-gate helper/swarm_gate.cpp)

@@ -6,7 +6,7 @@ swarm_add_plugin(executor-external
           src/log_stream.cpp src/plugins_service.cpp src/program.cpp src/task_message.cpp
           src/exec_stream.cpp src/health_checks.cpp src/kept_mounts.cpp src/providing.cpp
           src/task_resources.cpp
-  LINK swarm_executor_protocol swarm_base swarm_privileges swarm_supervisor)
+  LINK swarm_executor_protocol swarm_base swarm_model swarm_privileges swarm_supervisor)
 
 # The conformance suite runs in tests/integration/external_executor, through the installed command.
 if(SWARM_TESTS)

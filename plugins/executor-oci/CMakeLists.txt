@@ -3,7 +3,7 @@ swarm_add_plugin(executor-oci
   SOURCES src/container_controller.cpp src/container_setup.cpp src/devices.cpp src/oci_executor.cpp
           src/runtime_spec.cpp src/seccomp_compiler.cpp src/seccomp_profile.cpp src/seccomp_rules.cpp
           src/apparmor.cpp src/requirements.cpp
-  LINK swarm_images_role swarm_privileges swarm_supervisor swarm_base swarm_constraint swarm_machine_check
+  LINK swarm_images_role swarm_model swarm_privileges swarm_supervisor swarm_base swarm_constraint swarm_machine_check
        PkgConfig::seccomp)
 
 add_executable(swarm-container

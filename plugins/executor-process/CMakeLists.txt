@@ -1,6 +1,6 @@
 swarm_add_plugin(executor-process
   SOURCES src/process_executor.cpp src/process_setup.cpp
-  LINK swarm_supervisor swarm_privileges)
+  LINK swarm_supervisor swarm_model swarm_privileges)
 
 add_executable(swarm-task helper/command.cpp helper/identity.cpp helper/mounts.cpp helper/swarm_task.cpp)
 target_link_libraries(swarm-task PRIVATE swarm_supervisor_program swarm_warnings)

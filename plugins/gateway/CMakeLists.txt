@@ -16,8 +16,8 @@ swarm_add_plugin(gateway
           src/gateway_service.cpp src/order_timing.cpp src/own_certificates.cpp src/site_keeper.cpp
           src/site_list.cpp src/acme_session.cpp src/dns_records.cpp src/request_log.cpp src/request_queries.cpp
           src/rule_labels.cpp src/site_routes.cpp
-  LINK swarm_access_roles swarm_http swarm_pki PkgConfig::absl_strings PkgConfig::absl_time
-       swarm_attachment swarm_automation swarm_base swarm_conditions swarm_constraint swarm_peers swarm_domains swarm_own_tasks gateway_haproxy
+  LINK swarm_access_roles swarm_http swarm_pki PkgConfig::absl_strings
+       swarm_attachment swarm_model swarm_base swarm_conditions swarm_constraint swarm_peers swarm_domains swarm_own_tasks gateway_haproxy
        swarm_admission_servers swarm_machine_check)
 add_dependencies(swarm_gateway swarm-gateway)
 swarm_add_test(gateway_certificates_test LABEL unit

@@ -9,9 +9,9 @@
 #include "gateway_records.h"
 #include "machine_check/check.h"
 #include "machine_check/probes.h"
+#include "model/options.h"
 #include "node_units.h"
 #include "protection_advisor.h"
-#include "rule_labels.h"
 #include "site_keeper.h"
 #include "swarm/fingerprint.h"
 #include "swarm/known_labels.h"
@@ -21,12 +21,7 @@ namespace swarm::gateway {
 namespace {
 
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
-  std::vector<KnownLabel> labels;
-  for (const LabelPlace place : {LabelPlace::kService, LabelPlace::kContainer}) {
-    labels.push_back({std::string(domains::kLabel), place});
-    for (const char* name : kRuleLabels) labels.push_back({std::string(kRulePrefix) + name, place});
-  }
-  return DeclareLabels(std::move(labels));
+  return option::DeclareOptionsOf("gateway");
 }
 
 Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext&) {

@@ -1,6 +1,7 @@
 // The descriptor of the component that rolls out new images.
 #include "swarm/plugin.h"
 #include "image_updates.h"
+#include "model/options.h"
 #include "options.h"
 #include "registry/transport.h"
 #include "swarm/component.h"
@@ -57,7 +58,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
 }
 
 swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& /*host*/) {
-  return swarm::DeclareLabels({{swarm::image_updates::kLabel}});
+  return swarm::option::DeclareOptionsOf("image-updates");
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {

@@ -5,7 +5,7 @@ swarm_add_plugin(images
           src/node_logins.cpp src/node_registries.cpp
           src/client_images.cpp src/prefetcher.cpp
           src/pin_keeper.cpp src/pin_rules.cpp src/tag_lookup.cpp src/task_images.cpp
-  LINK swarm_conditions swarm::api swarm_attachment swarm_constraint swarm_peers swarm_jobs swarm_spec swarm_image_store swarm_registry swarm_restore_record
+  LINK swarm_conditions swarm::api swarm_attachment swarm_constraint swarm_peers swarm_model swarm_spec swarm_image_store swarm_registry swarm_restore_record
        swarm_privileges swarm_rollout)
 swarm_add_test(node_logins_test LABEL unit TSAN SOURCES tests/node_logins_test.cpp
   LINK images_lib swarm_test_support swarm_core_internal)

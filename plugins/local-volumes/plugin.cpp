@@ -6,12 +6,11 @@
 #include "automation/label_admission.h"
 #include "claims.h"
 #include "copies.h"
+#include "model/options.h"
 #include "placement.h"
-#include "project/labels.h"
 #include "project_node.h"
 #include "reports.h"
 #include "second_writers.h"
-#include "service_data/labels.h"
 #include "swarm/fingerprint.h"
 #include "swarm/gateway.h"
 #include "swarm/known_labels.h"
@@ -19,7 +18,6 @@
 #include "users.h"
 #include "volume_catalog.h"
 #include "volume_service.h"
-#include "volumes/labels.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -102,10 +100,7 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
 }
 
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
-  return DeclareLabels({{std::string(service_data::kPolicyLabel)},
-                        {std::string(volumes::kNearLabel)},
-                        {std::string(service_data::kMachineLabel)},
-                        {std::string(project::kNodeLabel)}});
+  return option::DeclareOptionsOf("local-volumes");
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {

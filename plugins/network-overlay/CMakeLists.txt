@@ -94,7 +94,7 @@ swarm_add_plugin(network-overlay
           src/overlay_names.cpp src/overlay_snapshot.cpp src/overlay_tunnels.cpp src/own_names.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
        network_overlay_switch swarm_attachment swarm_base swarm_conditions swarm_gossip_cluster swarm_privileges
-       swarm_peers swarm_reasons swarm_slots swarm_mesh swarm_project_labels)
+       swarm_peers swarm_model swarm_slots swarm_mesh)
 swarm_add_test(network_overlay_parts_test LABEL unit
   SOURCES tests/members_test.cpp tests/records_test.cpp tests/services_test.cpp tests/task_plan_test.cpp
           tests/saved_tasks_test.cpp tests/subnet_overlaps_test.cpp tests/tunnel_packet_test.cpp

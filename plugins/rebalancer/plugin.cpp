@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "automation/label_admission.h"
+#include "model/options.h"
 #include "policy.h"
 #include "rebalancer.h"
 #include "swarm/component.h"
@@ -58,7 +59,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateAdmission(swarm::InstanceC
 }
 
 swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& /*host*/) {
-  return swarm::DeclareLabels({{std::string(swarm::rebalancer::kPrefix)}});
+  return swarm::option::DeclareOptionsOf("rebalancer");
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {

@@ -6,6 +6,7 @@
 #include "automation/label_admission.h"
 #include "cron/zone.h"
 #include "hung_runs.h"
+#include "model/options.h"
 #include "schedule.h"
 #include "schedules.h"
 #include "swarm/component.h"
@@ -47,11 +48,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateAdmission(swarm::InstanceC
 }
 
 swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& /*host*/) {
-  return swarm::DeclareLabels({{"swarm.schedule"},
-                               {"swarm.schedule.zone"},
-                               {"swarm.schedule.overlap"},
-                               {"swarm.schedule.missed"},
-                               {"swarm.schedule.on-deploy"}});
+  return swarm::option::DeclareOptionsOf("schedules");
 }
 
 swarm::Result<std::unique_ptr<swarm::Instance>> CreateProblemCheck(swarm::InstanceContext& host) {

@@ -32,7 +32,7 @@ swarm_add_plugin(webview
           src/live.cpp src/logs.cpp src/page_server.cpp src/reports.cpp src/responses.cpp src/rollback_plan.cpp
           src/task_order.cpp src/terminals.cpp src/token.cpp src/volume_cache.cpp src/webview.cpp ${assets}
   LINK swarm_task_output swarm::api swarm_access_roles swarm_audit_roles swarm_http_server swarm_base swarm_pki swarm_spec
-       swarm_conditions swarm_peers swarm_plugin_list swarm_cron swarm_domains swarm_rollout swarm_task_counts
+       swarm_conditions swarm_peers swarm_plugin_list swarm_coroutines swarm_cron swarm_domains swarm_model swarm_rollout swarm_task_counts
        swarm_volume_verdicts OpenSSL::Crypto)
 # A change of the page then compiles nothing else.
 swarm_compile_alone(webview_lib ${assets})

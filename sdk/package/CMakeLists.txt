@@ -11,6 +11,7 @@ write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/swarmdConfigVersion
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/swarmdConfig.cmake
   ${CMAKE_CURRENT_BINARY_DIR}/swarmdConfigVersion.cmake
   ${CMAKE_SOURCE_DIR}/cmake/SwarmTargets.cmake ${CMAKE_SOURCE_DIR}/cmake/EmbedProtocol.cmake
+  ${CMAKE_SOURCE_DIR}/cmake/GenerateCalls.cmake
   DESTINATION ${package} COMPONENT headers)
 install(EXPORT swarmd FILE swarmdTargets.cmake NAMESPACE swarm:: DESTINATION ${package}
   COMPONENT headers)

@@ -10,6 +10,7 @@
 #include "monitoring/board.h"
 #include "objects.h"
 #include "swarmd/v1/task_lists.pb.h"
+#include "swarmkit/v1/control.calls.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "wait/failure_cause.h"
 
@@ -192,8 +193,7 @@ TEST_F(ReleaseDayTest, AFailedChangeIsNotRepeatedAndTheNextCallFindsAnotherManag
   };
   Client client([&] { return ConnectToAny({"dead", "first", "stranger", "other"}, connect); }, {});
   for (int at_other = 0; at_other < 2; ++at_other) {
-    EXPECT_FALSE(
-        client.Call<pb::RemoveServiceResponse>("RemoveService", pb::RemoveServiceRequest()).ok());
+    EXPECT_FALSE(client.Call(pb::Control::kRemoveService, pb::RemoveServiceRequest()).ok());
     EXPECT_EQ(manager_->calls["RemoveService"], 1);
     EXPECT_EQ(other->calls["RemoveService"], at_other);
   }

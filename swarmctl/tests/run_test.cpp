@@ -279,8 +279,7 @@ TEST(GrantVariableTest, ChildProgramsDoNotInheritIt) {
   credentials.key_pem = "key";
   setenv("SWARM_GRANT", GrantText(credentials).c_str(), 1);
   TakeGrantFromEnvironment();
-  for (const std::string& variable : EnvironmentWith({}))
-    EXPECT_FALSE(variable.starts_with("SWARM_GRANT="));
+  EXPECT_EQ(EnvironmentVariable("SWARM_GRANT"), "");
   const auto taken = GrantOfVariable();
   ASSERT_TRUE(taken.ok());
   EXPECT_EQ(taken->key_pem, "key");

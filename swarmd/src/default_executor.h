@@ -21,7 +21,7 @@ class DefaultExecutor {
  public:
   explicit DefaultExecutor(const Flags& flags);
 
-  // See config::ChooseExecutor. Only a start of the node and `swarmd check` ask the engine. Other
+  // See standard::NameExecutor. Only a start of the node and `swarmd check` ask the engine. Other
   // commands assume oci for a new node.
   Result<std::string> Choose(const std::string& state_dir, bool unversioned);
   // Saves a new choice, if Choose has made one. Call it at every start of the node.

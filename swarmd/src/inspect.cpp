@@ -1,4 +1,5 @@
 #include "inspect.h"
+#include "standard/standard_set.h"
 
 #include <algorithm>
 #include <iostream>
@@ -91,7 +92,7 @@ int PrintDefaultConfig(host::PluginRegistry& registry, const std::vector<std::st
       [&registry](std::string_view name, const std::vector<std::string>& folders) {
         return registry.Load(name, folders);
       },
-      available);
+      standard::Plugins(), available);
   if (!text.ok()) {
     std::cerr << "Error: " << text.status().message() << "\n";
     return 1;

@@ -29,6 +29,7 @@
 #include "plugin_finder.h"
 #include "run.h"
 #include "runtime/process_end.h"
+#include "standard/standard_set.h"
 
 namespace swarm::daemon {
 namespace {
@@ -147,9 +148,9 @@ class Program {
       std::cerr << ErrorLines(added.status().message());
       return false;
     }
-    config::LoadResult loaded =
-        config::Load(text, file.empty() ? config::kBuiltInName : file, flags_.overrides, Finder(),
-                     std::bind_front(&DefaultExecutor::Choose, &executor_), *added);
+    config::LoadResult loaded = config::Load(
+        text, file.empty() ? config::kBuiltInName : file, flags_.overrides, Finder(),
+        standard::Plugins(std::bind_front(&DefaultExecutor::Choose, &executor_)), *added);
     for (const std::string& error : loaded.errors) std::cerr << ErrorLines(error);
     *out = std::move(loaded.config);
     return loaded.errors.empty();

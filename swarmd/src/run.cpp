@@ -32,6 +32,7 @@
 #include "rpc/network.h"
 #include "runtime/production.h"
 #include "service_manager.h"
+#include "standard/standard_set.h"
 #include "swarm/check.h"
 #include "watchdog.h"
 
@@ -268,6 +269,7 @@ int RunNode(config::NodeConfig config, PluginFinder& plugins, const DefaultExecu
       return QuickMachineCheck(config, clock);
     };
     setup.kept_sockets = kept_sockets;
+    setup.guest_standard = standard::Plugins();
     // They come from the same folders as this node's.
     setup.guest_plugins = [&plugins, &config](std::string_view name, const auto&) {
       return plugins.Find(name, config.plugin_path);

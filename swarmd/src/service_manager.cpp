@@ -5,10 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
+#include <chrono>
 #include <cstddef>
-#include <cstdio>
 #include <cstdlib>
+
+#include "base/child_process.h"
 
 namespace swarm::daemon {
 
@@ -38,12 +39,13 @@ void ServiceManager::Tell(const std::string& state) const {
 
 bool ServiceManager::IsSystemStopping() const {
   if (socket_.empty()) return false;
-  FILE* const answer = popen("timeout 20 systemctl is-system-running 2> /dev/null", "re");
-  if (answer == nullptr) return false;
-  std::array<char, 32> line{};
-  const std::size_t size = std::fread(line.data(), 1, line.size(), answer);
-  pclose(answer);
-  return std::string(line.data(), size) == "stopping\n";
+  const base::Captured run =
+      base::Capture({.command = {"systemctl", "is-system-running"},
+                     .search_path = true,
+                     .own_process_group = true,
+                     .inherits_environment = true},
+                    {.timeout = std::chrono::seconds(20), .most_output = 32});
+  return run.output == "stopping\n";
 }
 
 }  // namespace swarm::daemon

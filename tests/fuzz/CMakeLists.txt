@@ -11,7 +11,7 @@ add_library(swarm_fuzz_streams STATIC task_streams.cpp)
 target_link_libraries(swarm_fuzz_streams PRIVATE swarm_ctl swarm_supervisor swarm_engine_client
   swarm_test_images swarm_test_support swarm_warnings)
 add_library(swarm_fuzz_parsers STATIC http2_input.cpp parsers.cpp)
-target_link_libraries(swarm_fuzz_parsers PUBLIC swarm_core_internal swarm_pki swarm_constraint swarm_cron swarm_domains
+target_link_libraries(swarm_fuzz_parsers PUBLIC swarm_core_internal swarm_standard swarm_pki swarm_constraint swarm_cron swarm_domains
   swarm_template swarm_base swarm_spec swarm_privileges swarm_registry autoscaler_lib executor_docker_lib swarm_gossip_cluster swarm_classic PRIVATE PkgConfig::nghttp2 swarm_fuzz_compose swarm_fuzz_dockerapi
   swarm_fuzz_images swarm_fuzz_streams swarm_task_wire swarm_warnings)
 swarm_add_test(fuzz_smoke_test LABEL fuzz SOURCES fuzz_smoke_test.cpp LINK swarm_fuzz_parsers)

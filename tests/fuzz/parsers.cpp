@@ -16,6 +16,7 @@
 #include "http2_input.h"
 #include "inspect.h"
 #include "log_lines.h"
+#include "model/options.h"
 #include "pki/certificate.h"
 #include "pki/chain.h"
 #include "pki/key_file.h"
@@ -26,6 +27,7 @@
 #include "registry/reason.h"
 #include "registry/reference.h"
 #include "registry/token.h"
+#include "standard/standard_set.h"
 #include "swarm/check.h"
 #include "swarm/task.h"
 #include "task_wire/field_writer.h"
@@ -42,12 +44,13 @@ template <class R>
 void Ignore(const R&) {}
 
 void Yaml(std::string_view input) {
-  const auto loaded =
-      config::Load(input, "fuzz.yaml", {},
-                   [](std::string_view name,
-                      const std::vector<std::string>&) -> Result<const PluginDescriptor*> {
-                     return Status(Code::kNotFound, "no plugin " + std::string(name));
-                   });
+  const auto loaded = config::Load(
+      input, "fuzz.yaml", {},
+      [](std::string_view name,
+         const std::vector<std::string>&) -> Result<const PluginDescriptor*> {
+        return Status(Code::kNotFound, "no plugin " + std::string(name));
+      },
+      standard::Plugins());
   for (const auto& error : loaded.errors) SWARM_CHECK(!error.empty(), "an error says something");
 }
 
@@ -129,9 +132,8 @@ void Message(std::string_view input) {
 // Labels and permissions.
 void Privileges(std::string_view input) {
   docker::swarmkit::v1::ServiceSpec spec;
-  for (const auto label :
-       {privileges::kDevicesLabel, privileges::kGpusLabel, privileges::kPublishAddressLabel}) {
-    (*spec.mutable_annotations()->mutable_labels())[std::string(label)] = input;
+  for (const auto* one : {&option::kDevices, &option::kGpus, &option::kPublishAddress}) {
+    one->Set(spec.mutable_annotations()->mutable_labels(), input);
     Ignore(privileges::ReadLabels(spec));
     spec.clear_annotations();
   }

@@ -1,5 +1,6 @@
-# Who may include whom, and who may search the texts of errors.
-swarm_add_test(layering_test LABEL unit SOURCES layering_test.cpp source_tree.cpp text_searches.cpp)
+# Who may include whom, who may read raw specifications, and who may search the texts of errors.
+swarm_add_test(layering_test LABEL unit
+  SOURCES layering_test.cpp model_test.cpp plugin_names_test.cpp source_tree.cpp text_searches.cpp LINK re2::re2)
 
 # How the sources look, and what the linters find in the newer ones.
 if(SWARM_TESTS)

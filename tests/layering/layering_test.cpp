@@ -202,19 +202,19 @@ TEST_F(LayeringTest, EveryLibraryHasTwoUsers) {
 
 // Any other plugin asks through the role data-catalog/1 (service_data/catalog.h).
 TEST_F(LayeringTest, OnlyTheListedFoldersKnowLocalVolumes) {
-  EXPECT_THAT(
-      UsersOf({"volumes/", "swarmd/v1/local_volumes", "swarmd/v1/node_volumes"}),
-      testing::UnorderedElementsAre(
-          "plugins/local-volumes", "lib/node/volumes",
-          // These keep the volumes' files on the nodes.
-          "plugins/agent", "lib/node/supervisor", "plugins/executor-docker",
-          "plugins/executor-external", "plugins/executor-oci",
-          // These relay, authorise and record the calls about volumes.
-          "plugins/task-streams", "plugins/access", "plugins/audit",
-          // This migrates stored services, and records who may go on sharing data.
-          "plugins/ca",
-          // These make such calls.
-          "plugins/backup", "plugins/dockerapi", "plugins/usage", "plugins/webview", "swarmctl"));
+  EXPECT_THAT(UsersOf({"volumes/", "swarmd/v1/local_volumes", "swarmd/v1/node_volumes"}),
+              testing::UnorderedElementsAre(
+                  "plugins/local-volumes", "lib/node/volumes",
+                  // These keep the volumes' files on the nodes.
+                  "plugins/agent", "lib/node/supervisor", "plugins/executor-docker",
+                  "plugins/executor-external", "plugins/executor-oci",
+                  // These authorise and record the calls about volumes.
+                  "plugins/access", "plugins/audit",
+                  // This migrates stored services, and records who may go on sharing data.
+                  "plugins/ca",
+                  // These make such calls.
+                  "plugins/backup", "plugins/dockerapi", "plugins/usage", "plugins/webview",
+                  "swarmctl", "client"));
 }
 
 TEST_F(LayeringTest, OnlyTheListedFoldersKnowDomains) {
@@ -295,14 +295,14 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
 }
 
 // Rewording a message must not change behaviour. Ask for Status::cause(), a warning's kind, or a
-// reason of reasons/reasons.h.
+// condition of lib/model/conditions.
 TEST_F(LayeringTest, OnlyTheListedFilesSearchTheTextsOfErrors) {
   const std::map<std::string, std::string> allowed = {
       {"core/basics/src/foreign_texts.cpp", "SwarmKit, gRPC, Docker and older releases"},
-      {"lib/model/reasons/include/reasons/reasons.h", "the markers in statuses of tasks"},
+      {"lib/model/conditions/src/statuses.cpp", "the markers in statuses of tasks"},
       // Each of the rest is the one adapter of an outside program or library.
+      {"lib/common/tar/src/reader.cpp", "libarchive"},
       {"lib/model/spec/src/logins.cpp", "Docker's credential helpers"},
-      {"lib/node/images/helper/input.cpp", "libarchive"},
       {"lib/node/volumes/program/swarm_volume.cpp", "tar"},
       {"lib/protocols/http/src/client/transfer.cpp", "curl"},
       {"plugins/backup/src/restic.cpp", "restic"},
@@ -378,8 +378,8 @@ TEST_F(LayeringTest, NoFolderBelowThePluginsIncludesTheirMessages) {
   for (const char* folder : {"client", "core", "lib", "sdk"}) {
     for (const std::string& file : tree_.Sources(folder)) {
       for (Include include : tree_.Includes(file)) {
-        if (!include.target.ends_with(".pb.h")) continue;
-        include.target.replace(include.target.rfind("pb.h"), std::string::npos, "proto");
+        if (!include.target.ends_with(".pb.h") && !include.target.ends_with(".calls.h")) continue;
+        include.target.replace(include.target.find('.'), std::string::npos, ".proto");
         if (Within(include, protocols)) wrong.push_back(Name(include));
       }
     }

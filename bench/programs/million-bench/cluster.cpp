@@ -38,7 +38,7 @@ Result<pid_t> StartProcess(const std::vector<std::string>& command, std::vector<
       options.environment.emplace_back(*variable);
   }
   options.descriptors = std::move(descriptors);
-  const pid_t pid = base::Spawn(std::move(options));
+  const pid_t pid = base::Spawn(std::move(options)).Release();
   if (pid > 0) return pid;
   return Status(Code::kNotFound, "cannot start " + command[0] + ": " + std::strerror(errno));
 }
@@ -140,7 +140,7 @@ Result<double> Cluster::Swarmctl(const std::vector<std::string>& arguments) cons
   const auto start = Steady::now();
   SWARM_ASSIGN_OR_RETURN(const pid_t pid,
                          StartProcess(command, {base::kDevNull, base::kDevNull, STDERR_FILENO}));
-  if (base::WaitForChild(pid, std::chrono::seconds(timeout_seconds_)) == 0)
+  if (base::ChildProcess(pid).Wait(std::chrono::seconds(timeout_seconds_)) == 0)
     return SecondsSince(start);
   return Status(Code::kUnknown, "swarmctl " + arguments[0] + " failed or did not end");
 }

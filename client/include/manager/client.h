@@ -15,9 +15,10 @@
 #include <utility>
 #include <vector>
 
-#include "swarm/rpc.h"
+#include "swarm/method.h"
+#include "swarm/rpc_typed.h"
 #include "swarm/status.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 
@@ -56,6 +57,21 @@ class Mailbox {
   std::optional<T> content_;
 };
 
+template <class Response>
+using ReplyOf = Result<std::shared_ptr<const Response>>;
+template <class Response>
+using ReplyBox = std::shared_ptr<Mailbox<ReplyOf<Response>>>;
+
+// Begins a call with one answer, and does not wait for it.
+template <class Request, class Response>
+ReplyBox<Response> BeginCall(Channel& channel, UnaryMethod<Request, Response> method,
+                             CallOptions options, std::type_identity_t<Request> request) {
+  auto box = std::make_shared<Mailbox<ReplyOf<Response>>>();
+  CallUnary(channel, method, std::move(options), std::move(request),
+            [box](ReplyOf<Response> reply) { box->Put(std::move(reply)); });
+  return box;
+}
+
 // The messages of a call that has many. Threading: one thread, on which it blocks.
 class Answers {
  public:
@@ -77,7 +93,7 @@ class Answers {
   std::shared_ptr<Mailbox<Message>> next_;  // while it is asked for
 };
 
-// Errors pass through manager/adapter.h, except those of Begin and OpenStream.
+// Errors pass through manager/adapter.h, except those of Begin, CallWithin and OpenStream.
 // Threading: one thread, on which it blocks.
 class Client {
  public:
@@ -86,40 +102,53 @@ class Client {
   // `connect` is called before the first call.
   Client(Connect connect, ClientOptions options);
 
-  // `method`: of the Control service.
-  template <class Response, class Request>
-  Result<Response> Call(std::string_view method, const Request& request) {
-    return CallService<Response>("Control/" + std::string(method), request);
-  }
-  // `method`: "Service/Method" of docker.swarmkit.v1, or a full name that begins with "/".
-  template <class Response, class Request>
-  Result<Response> CallService(const std::string& method, const Request& request) {
-    SWARM_ASSIGN_OR_RETURN(const Payload reply, Wait(method, Payload::Of(Request(request))));
+  template <class Request, class Response>
+  Result<Response> Call(UnaryMethod<Request, Response> method,
+                        std::type_identity_t<Request> request) {
+    SWARM_ASSIGN_OR_RETURN(const Payload reply, Wait(method.path, Payload::Of(std::move(request))));
     SWARM_ASSIGN_OR_RETURN(const auto response, reply.As<Response>());
     // It was made from bytes for this call alone, so that long lists need not be copied.
     if (response.use_count() == 1) return std::move(const_cast<Response&>(*response));
     return *response;
   }
   // Like Call, for a list that may have 100,000 objects: they are in one piece of memory.
-  template <class Response, class Request>
-  Result<std::shared_ptr<Response>> CallForMany(std::string_view method, const Request& request) {
-    SWARM_ASSIGN_OR_RETURN(const Payload reply,
-                           Wait("Control/" + std::string(method), Payload::Of(Request(request))));
+  template <class Request, class Response>
+  Result<std::shared_ptr<Response>> CallForMany(UnaryMethod<Request, Response> method,
+                                                std::type_identity_t<Request> request) {
+    SWARM_ASSIGN_OR_RETURN(const Payload reply, Wait(method.path, Payload::Of(std::move(request))));
     auto arena = std::make_shared<google::protobuf::Arena>();
     auto* response = google::protobuf::Arena::CreateMessage<Response>(arena.get());
     if (!response->ParseFromString(reply.Bytes())) {
-      return Status(Code::kInvalidArgument, "the answer to " + std::string(method) + " is broken");
+      return Status(Code::kInvalidArgument,
+                    "the answer to " + std::string(method.name()) + " is broken");
     }
     return std::shared_ptr<Response>(std::move(arena), response);
   }
-  // The same as CallService, for messages whose types are not compiled in.
+  // Like Call, for a method that is known by its path.
   Result<Payload> Wait(const std::string& method, Payload request);
-  // Begins a call with one answer, and does not wait for it. `method` is as for CallService.
-  Result<std::shared_ptr<Mailbox<Result<Payload>>>> Begin(const std::string& method,
-                                                          Payload request);
+  // Begins a call with one answer, and does not wait for it.
+  template <class Request, class Response>
+  Result<ReplyBox<Response>> Begin(UnaryMethod<Request, Response> method,
+                                   std::type_identity_t<Request> request) {
+    SWARM_RETURN_IF_ERROR(Reach());
+    return BeginCall(*channel_, method, Options(), std::move(request));
+  }
+  // For an answer that a command can do without. Returns Unavailable after `max_wait`.
+  template <class Request, class Response>
+  ReplyOf<Response> CallWithin(Duration max_wait, UnaryMethod<Request, Response> method,
+                               std::type_identity_t<Request> request) {
+    SWARM_ASSIGN_OR_RETURN(const auto box, Begin(method, std::move(request)));
+    if (!box->Wait(max_wait)) return Status(Code::kUnavailable, "no answer");
+    return box->Take();
+  }
   // Sends the only request of a call with many answers.
   Result<Answers> Open(const std::string& method, Payload request, Metadata metadata = {});
-  // Opens a call in both directions. `method` is the full name, "/package.Service/Method".
+  template <class Request, class Response>
+  Result<Answers> Open(ServerStreamMethod<Request, Response> method,
+                       std::type_identity_t<Request> request, Metadata metadata = {}) {
+    return Open(method.path, Payload::Of(std::move(request)), std::move(metadata));
+  }
+  // Opens a call in both directions.
   Result<std::shared_ptr<ClientStream>> OpenStream(const std::string& method);
 
   // Names for ids, for showing; the id itself when it has none. Each is asked for once.

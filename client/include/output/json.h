@@ -9,7 +9,7 @@
 
 namespace swarm::ctl {
 
-// Writes what protobuf's own printer does, many times as fast: lists have 100,000 tasks.
+// Writes what protobuf's own printer does, which would take a second for every 10,000 tasks.
 // Threading: one thread.
 class JsonWriter {
  public:

@@ -1,13 +1,18 @@
 #include "manager/adapter.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
-#include <format>
 #include <string>
 #include <utility>
 
 #include "peers/peers.h"
 #include "plugin_list/plugin_list.h"
+#include "swarmd/v1/deployments.calls.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmd/v1/releases.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -16,12 +21,12 @@ using Managers = std::vector<pb::Node>;
 
 // A manager that lacks one of these methods has nothing to report, so an empty answer is correct.
 constexpr auto kEmptyIfLacking = std::to_array<std::string_view>({
-    "/docker.swarmkit.v1.Control/ListVolumes",  // Docker Engines before version 23
-    "/swarmd.v1.Deployments/CheckRights",
-    "/swarmd.v1.LocalVolumes/GetDataPlan",
-    "/swarmd.v1.Releases/BeginRelease",
-    "/swarmd.v1.Releases/GetRollbackTarget",
-    "/swarmd.v1.Releases/ListReleaseNeeds",
+    pb::Control::kListVolumes.path,  // Docker Engines before version 23
+    swarmd::v1::Deployments::kCheckRights.path,
+    swarmd::v1::LocalVolumes::kGetDataPlan.path,
+    swarmd::v1::Releases::kBeginRelease.path,
+    swarmd::v1::Releases::kGetRollbackTarget.path,
+    swarmd::v1::Releases::kListReleaseNeeds.path,
 });
 
 bool IsEngine(const pb::Node& node) { return peers::IsDockerEngine(node.description()); }
@@ -33,17 +38,17 @@ const pb::Node* LeaderAmong(const Managers& managers) {
 }
 
 Status Refusal(const peers::Ability& ability, std::string_view reason) {
-  return {Code::kUnimplemented, std::format("{}, because {}{}{}", ability.lack, reason,
+  return {Code::kUnimplemented, fmt::format("{}, because {}{}{}", ability.lack, reason,
                                             ability.hint.empty() ? "" : "\nhint: ", ability.hint)};
 }
 
 Status RefusalOfEngine(const peers::Ability& ability, const pb::Node& leader) {
   return Refusal(ability,
-                 std::format("the leader is a Docker Engine ({})", plugin_list::NameOf(leader)));
+                 fmt::format("the leader is a Docker Engine ({})", plugin_list::NameOf(leader)));
 }
 
 std::string LacksPlugin(std::string_view subject, const peers::Ability& ability) {
-  return std::format("{0} lacks the plugin {1} (add {{use: {1}}} to plugins.components)", subject,
+  return fmt::format("{0} lacks the plugin {1} (add {{use: {1}}} to plugins.components)", subject,
                      ability.plugin);
 }
 
@@ -63,8 +68,7 @@ Status RefusalAmong(const Managers& managers, const peers::Ability& ability) {
 Result<std::vector<pb::Node>> ListManagerNodes(Client& client) {
   pb::ListNodesRequest request;
   request.mutable_filters()->add_roles(pb::MANAGER);
-  SWARM_ASSIGN_OR_RETURN(const auto found,
-                         client.Call<pb::ListNodesResponse>("ListNodes", request));
+  SWARM_ASSIGN_OR_RETURN(const auto found, client.Call(pb::Control::kListNodes, request));
   return Managers(found.nodes().begin(), found.nodes().end());
 }
 

@@ -5,13 +5,11 @@
 
 #include "base/long_lists.h"
 #include "manager/adapter.h"
+#include "swarmd/v1/task_lists.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
-
-std::string FullName(const std::string& method) {
-  return method.starts_with('/') ? method : "/docker.swarmkit.v1." + method;
-}
 
 std::optional<SteadyTime> Deadline(const ClientOptions& options) {
   if (!options.timeout) return std::nullopt;
@@ -71,32 +69,25 @@ CallOptions Client::Options() const {
   return out;
 }
 
-Result<std::shared_ptr<Mailbox<Result<Payload>>>> Client::Begin(const std::string& method,
-                                                                Payload request) {
-  SWARM_RETURN_IF_ERROR(Reach());
-  auto box = std::make_shared<Mailbox<Result<Payload>>>();
-  const auto call = channel_->Call(FullName(method), Options(), std::move(request),
-                                   [box](Result<Payload> reply) { box->Put(std::move(reply)); });
-  return box;
-}
-
 Result<Payload> Client::Wait(const std::string& method, Payload request) {
-  if (FullName(method) == base::kListTasks) {
-    SWARM_RETURN_IF_ERROR(Reach());
+  SWARM_RETURN_IF_ERROR(Reach());
+  const auto call = [&](CallOptions options) {
+    const auto box = std::make_shared<Mailbox<Result<Payload>>>();
+    channel_->Call(method, std::move(options), request,
+                   [box](Result<Payload> reply) { box->Put(std::move(reply)); });
+    return box->Take();
+  };
+  if (method == pb::Control::kListTasks.path) {
     CallOptions options = Options();
     options.metadata.emplace(base::kReadsPartsKey, "true");
-    const auto box = std::make_shared<Mailbox<Result<Payload>>>();
-    channel_->Call(base::kListTasks, std::move(options), request,
-                   [box](Result<Payload> reply) { box->Put(std::move(reply)); });
-    Result<Payload> list = box->Take();
+    Result<Payload> list = call(std::move(options));
     if (!base::IsReferralToParts(list.status())) return list;
-    list = JoinParts(Open(base::kListTasksInParts, request));
+    list = JoinParts(Open(swarmd::v1::TaskLists::kListTasksInParts.path, request));
     // A Docker Engine that follows passes the referral on, but cannot follow it.
     if (!IsLacking(list.status())) return list;
   }
-  SWARM_ASSIGN_OR_RETURN(const auto box, Begin(method, std::move(request)));
-  Result<Payload> reply = box->Take();
-  if (!reply.ok()) return Adapt(*this, FullName(method), reply.status());
+  Result<Payload> reply = call(Options());
+  if (!reply.ok()) return Adapt(*this, method, reply.status());
   return reply;
 }
 
@@ -104,12 +95,11 @@ Result<Answers> Client::Open(const std::string& method, Payload request, Metadat
   SWARM_RETURN_IF_ERROR(Reach());
   CallOptions options = Options();
   options.metadata = std::move(metadata);
-  auto stream = channel_->Open(FullName(method), std::move(options));
+  auto stream = channel_->Open(method, std::move(options));
   stream->Send(std::move(request), [](bool) {});
   stream->CloseSend();
-  return Answers(std::move(stream), [this, name = FullName(method)](const Status& error) {
-    return ExplainLack(*this, name, error);
-  });
+  return Answers(std::move(stream),
+                 [this, method](const Status& error) { return ExplainLack(*this, method, error); });
 }
 
 Result<std::shared_ptr<ClientStream>> Client::OpenStream(const std::string& method) {
@@ -123,7 +113,7 @@ std::string Client::NodeName(const std::string& id) {
   if (!fresh) return entry->second;
   pb::GetNodeRequest request;
   request.set_node_id(id);
-  const auto response = Call<pb::GetNodeResponse>("GetNode", request);
+  const auto response = Call(pb::Control::kGetNode, request);
   if (!response.ok()) return id;
   const pb::Node& node = response->node();
   if (!node.spec().annotations().name().empty()) {
@@ -140,7 +130,7 @@ std::string Client::ServiceName(const std::string& id) {
   if (!fresh) return entry->second;
   pb::GetServiceRequest request;
   request.set_service_id(id);
-  const auto response = Call<pb::GetServiceResponse>("GetService", request);
+  const auto response = Call(pb::Control::kGetService, request);
   if (response.ok()) entry->second = response->service().spec().annotations().name();
   return entry->second;
 }
@@ -151,7 +141,7 @@ std::string Client::TaskName(const std::string& id) {
   if (known != names_.end()) return known->second;
   pb::GetTaskRequest request;
   request.set_task_id(id);
-  const auto response = Call<pb::GetTaskResponse>("GetTask", request);
+  const auto response = Call(pb::Control::kGetTask, request);
   return names_["task " + id] = response.ok() ? NameTask(response->task()) : id;
 }
 
@@ -183,7 +173,7 @@ Result<std::vector<pb::Task>> ListTasks(Client& client,
                                         const pb::ListTasksRequest::Filters& filters) {
   pb::ListTasksRequest request;
   *request.mutable_filters() = filters;
-  SWARM_ASSIGN_OR_RETURN(auto found, client.Call<pb::ListTasksResponse>("ListTasks", request));
+  SWARM_ASSIGN_OR_RETURN(auto found, client.Call(pb::Control::kListTasks, request));
   return std::vector<pb::Task>(std::make_move_iterator(found.mutable_tasks()->begin()),
                                std::make_move_iterator(found.mutable_tasks()->end()));
 }

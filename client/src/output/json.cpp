@@ -3,15 +3,15 @@
 #include <google/protobuf/stubs/logging.h>
 #include <google/protobuf/text_format.h>
 #include <google/protobuf/util/json_util.h>
+#include <google/protobuf/util/time_util.h>
 #include <google/protobuf/util/type_resolver.h>
 #include <google/protobuf/util/type_resolver_util.h>
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
-#include <cstdlib>
 #include <memory>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/encoding.h"
@@ -56,17 +56,19 @@ bool IsValue(const Descriptor* type) {
          (name.starts_with("google.protobuf.") && name.ends_with("Value"));
 }
 
-// The shortest of two lengths that is read as the same number.
-template <class Number>
-std::string NumberText(Number value, int few, int many) {
-  if (std::isnan(value)) return "\"NaN\"";
-  if (std::isinf(value)) return value > 0 ? "\"Infinity\"" : "\"-Infinity\"";
-  char text[40];
-  std::snprintf(text, sizeof text, "%.*g", few, static_cast<double>(value));
-  if (static_cast<Number>(std::strtod(text, nullptr)) != value) {
-    std::snprintf(text, sizeof text, "%.*g", many, static_cast<double>(value));
+// Returns false and appends nothing if the duration is outside protobuf's range.
+bool AppendJsonDuration(std::int64_t seconds, std::int32_t nanos, std::string& out) {
+  constexpr std::int64_t kMost = google::protobuf::util::TimeUtil::kDurationMaxSeconds;
+  constexpr std::int32_t kMostNanos = 999'999'999;
+  if (seconds < -kMost || seconds > kMost || nanos < (seconds > 0 ? 0 : -kMostNanos) ||
+      nanos > (seconds < 0 ? 0 : kMostNanos)) {
+    return false;
   }
-  return text;
+  google::protobuf::Duration duration;
+  duration.set_seconds(seconds);
+  duration.set_nanos(nanos);
+  out += '"' + google::protobuf::util::TimeUtil::ToString(duration) + '"';
+  return true;
 }
 
 }  // namespace
@@ -132,7 +134,7 @@ class JsonWriter::Object {
         if (text::AppendTime(Seconds(), Nanos(), out_)) return;
         break;
       case Shape::Kind::kDuration:
-        if (text::AppendDuration(Seconds(), Nanos(), out_)) return;
+        if (AppendJsonDuration(Seconds(), Nanos(), out_)) return;
         break;
       case Shape::Kind::kSpecial:
         break;
@@ -184,7 +186,7 @@ class JsonWriter::Object {
     for (int i = 0; i < size; ++i) {
       if (i > 0) out_ += ',';
       NewLine(depth_ + 2);
-      AppendItem(field, i);
+      AppendValue(field, i);
     }
     if (size > 0) NewLine(depth_ + 1);
     out_ += ']';
@@ -218,67 +220,56 @@ class JsonWriter::Object {
     out_ += '}';
   }
 
-  void AppendValue(const Shape::Field& field) {
-    const FieldDescriptor* f = field.field;
-    std::string scratch;
-    switch (f->cpp_type()) {
-      case FieldDescriptor::CPPTYPE_MESSAGE:
-        return Object(reflection_.GetMessage(message_, f), depth_ + 1, out_).Append(*field.content);
-      case FieldDescriptor::CPPTYPE_STRING:
-        // Output ends up in logs. It tells only whether there is a login.
-        if (field.hidden && reflection_.HasField(message_, f)) return AppendText(f, "(hidden)");
-        return AppendText(f, reflection_.GetStringReference(message_, f, &scratch));
-      case FieldDescriptor::CPPTYPE_ENUM:
-        return AppendEnum(f, reflection_.GetEnumValue(message_, f));
-      case FieldDescriptor::CPPTYPE_BOOL:
-        return AppendBool(reflection_.GetBool(message_, f));
-      case FieldDescriptor::CPPTYPE_INT32:
-        return AppendNumber(reflection_.GetInt32(message_, f));
-      case FieldDescriptor::CPPTYPE_UINT32:
-        return AppendNumber(reflection_.GetUInt32(message_, f));
-      case FieldDescriptor::CPPTYPE_INT64:
-        return AppendLongNumber(reflection_.GetInt64(message_, f));
-      case FieldDescriptor::CPPTYPE_UINT64:
-        return AppendLongNumber(reflection_.GetUInt64(message_, f));
-      case FieldDescriptor::CPPTYPE_FLOAT:
-        out_ += NumberText(reflection_.GetFloat(message_, f), 6, 9);
-        return;
-      case FieldDescriptor::CPPTYPE_DOUBLE:
-        out_ += NumberText(reflection_.GetDouble(message_, f), 15, 17);
-        return;
-    }
+  // Reads the item `i` of a list, or the field's only value if `i` is negative.
+  template <class One, class Item, class... Rest>
+  decltype(auto) Get(const FieldDescriptor* f, int i, One one, Item item, Rest... rest) const {
+    return i < 0 ? (reflection_.*one)(message_, f, rest...)
+                 : (reflection_.*item)(message_, f, i, rest...);
   }
 
-  void AppendItem(const Shape::Field& field, int i) {
+  void AppendValue(const Shape::Field& field, int i = -1) {
+    using R = Reflection;
     const FieldDescriptor* f = field.field;
     std::string scratch;
     switch (f->cpp_type()) {
       case FieldDescriptor::CPPTYPE_MESSAGE:
+        if (i < 0)
+          return Object(reflection_.GetMessage(message_, f), depth_ + 1, out_)
+              .Append(*field.content);
         return Object(reflection_.GetRepeatedMessage(message_, f, i), depth_ + 2, out_)
             .Append(*field.content);
-      case FieldDescriptor::CPPTYPE_STRING:
-        return AppendText(f, reflection_.GetRepeatedStringReference(message_, f, i, &scratch));
+      case FieldDescriptor::CPPTYPE_STRING: {
+        const std::string& text =
+            Get(f, i, &R::GetStringReference, &R::GetRepeatedStringReference, &scratch);
+        // Output ends up in logs. It tells only whether there is a login.
+        return field.hidden && !text.empty() ? AppendText(f, "(hidden)") : AppendText(f, text);
+      }
       case FieldDescriptor::CPPTYPE_ENUM:
-        return AppendEnum(f, reflection_.GetRepeatedEnumValue(message_, f, i));
+        return AppendEnum(f, Get(f, i, &R::GetEnumValue, &R::GetRepeatedEnumValue));
       case FieldDescriptor::CPPTYPE_BOOL:
-        return AppendBool(reflection_.GetRepeatedBool(message_, f, i));
+        out_ += Get(f, i, &R::GetBool, &R::GetRepeatedBool) ? "true" : "false";
+        return;
       case FieldDescriptor::CPPTYPE_INT32:
-        return AppendNumber(reflection_.GetRepeatedInt32(message_, f, i));
+        return AppendNumber(Get(f, i, &R::GetInt32, &R::GetRepeatedInt32));
       case FieldDescriptor::CPPTYPE_UINT32:
-        return AppendNumber(reflection_.GetRepeatedUInt32(message_, f, i));
+        return AppendNumber(Get(f, i, &R::GetUInt32, &R::GetRepeatedUInt32));
       case FieldDescriptor::CPPTYPE_INT64:
-        return AppendLongNumber(reflection_.GetRepeatedInt64(message_, f, i));
+        return AppendLongNumber(Get(f, i, &R::GetInt64, &R::GetRepeatedInt64));
       case FieldDescriptor::CPPTYPE_UINT64:
-        return AppendLongNumber(reflection_.GetRepeatedUInt64(message_, f, i));
+        return AppendLongNumber(Get(f, i, &R::GetUInt64, &R::GetRepeatedUInt64));
       case FieldDescriptor::CPPTYPE_FLOAT:
-        out_ += NumberText(reflection_.GetRepeatedFloat(message_, f, i), 6, 9);
-        return;
+        return AppendReal(f, i, Get(f, i, &R::GetFloat, &R::GetRepeatedFloat));
       case FieldDescriptor::CPPTYPE_DOUBLE:
-        out_ += NumberText(reflection_.GetRepeatedDouble(message_, f, i), 15, 17);
-        return;
+        return AppendReal(f, i, Get(f, i, &R::GetDouble, &R::GetRepeatedDouble));
     }
   }
 
+  void AppendReal(const FieldDescriptor* field, int i, double value) {
+    std::string text;
+    google::protobuf::TextFormat::PrintFieldValueToString(message_, field, i, &text);
+    if (std::isinf(value)) text = value > 0 ? R"("Infinity")" : R"("-Infinity")";
+    out_ += std::isnan(value) ? R"("NaN")" : text;
+  }
   void AppendText(const FieldDescriptor* field, const std::string& text) {
     if (field->type() != FieldDescriptor::TYPE_BYTES) return text::AppendString(text, out_);
     out_ += '"';
@@ -292,7 +283,6 @@ class JsonWriter::Object {
     out_ += value->name();
     out_ += '"';
   }
-  void AppendBool(bool value) { out_ += value ? "true" : "false"; }
   template <class Number>
   void AppendNumber(Number value) {
     out_ += std::to_string(value);

@@ -5,8 +5,8 @@
 #include <cmath>
 #include <cstdio>
 #include <cstring>
-#include <ctime>
 
+#include "base/time_text.h"
 #include "gotext/gotext.h"
 #include "gotext/runes.h"
 #include "output/output.h"
@@ -71,19 +71,7 @@ std::string RelativeTime(const google::protobuf::Timestamp& then, WallTime now) 
 }
 
 std::string AbsoluteTime(const google::protobuf::Timestamp& time) {
-  const std::time_t seconds = time.seconds();
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  char text[64];
-  std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &parts);
-  std::string out = text;
-  if (time.nanos() != 0) {
-    char decimals[16];
-    std::snprintf(decimals, sizeof decimals, ".%09d", time.nanos());
-    out += decimals;
-    out.erase(out.find_last_not_of('0') + 1);
-  }
-  return out + "Z";
+  return base::TimeText(time.seconds(), time.nanos(), base::Fraction::kShortest);
 }
 
 std::string IecBytes(std::uint64_t bytes) {

@@ -1,12 +1,7 @@
-#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <csignal>
-
-#include "base/child_process.h"
 #include "base/encoding.h"
 #include "base/fair_queue.h"
 #include "base/hang_detector.h"
@@ -135,56 +130,6 @@ TEST(IpPrefixTest, ContainsOnlyAddressesOfItsFamily) {
   EXPECT_TRUE(subnet.Contains(IpAddress::Parse("10.0.1.255").value()));
   EXPECT_FALSE(subnet.Contains(IpAddress::Parse("10.0.2.0").value()));
   EXPECT_FALSE(IpPrefix::Parse("::/0")->Contains(subnet.address));
-}
-
-TEST(ChildProcessTest, InheritsNoEnvironmentOrDescriptors) {
-  const Fd inheritable(fcntl(STDERR_FILENO, F_DUPFD, 7));
-  const Fd input = MemoryFile("in ");
-  const Fd output = MemoryFile();
-  const std::string script = "/bin/cat; echo \"$A$HOME\"; [ -e /proc/self/fd/" +
-                             std::to_string(inheritable.get()) + " ] || exit 3";
-  const pid_t child = Spawn({.command = {"sh", "-c", script},
-                             .environment = {"A=1"},
-                             .descriptors = {input.get(), output.get(), kDevNull},
-                             .search_path = true});
-  ASSERT_GT(child, 0);
-  EXPECT_EQ(WaitForChild(child, 1min), W_EXITCODE(3, 0));
-  EXPECT_EQ(ReadMemoryFile(output, 100), "in 1\n");
-  EXPECT_EQ(ReadMemoryFile(output, 2), "in");
-}
-
-TEST(ChildProcessTest, ADescriptorMayMoveToAHigherNumber) {
-  const Fd output = MemoryFile();
-  std::vector<int> descriptors(output.get() + 1, kDevNull);
-  const std::string script = "echo out > /proc/self/fd/" + std::to_string(descriptors.size());
-  descriptors.push_back(output.get());
-  const pid_t child = Spawn({.command = {"/bin/sh", "-c", script}, .descriptors = descriptors});
-  ASSERT_GT(child, 0);
-  EXPECT_EQ(WaitForChild(child), 0);
-  EXPECT_EQ(ReadMemoryFile(output, 100), "out\n");
-}
-
-TEST(ChildProcessTest, ATimeoutEndsItsWholeGroup) {
-  int input[2];
-  int output[2];
-  ASSERT_EQ(pipe2(input, O_CLOEXEC) | pipe2(output, O_CLOEXEC), 0);
-  const Fd kept[] = {Fd(input[0]), Fd(input[1]), Fd(output[0])};
-  Fd writing(output[1]);
-  const pid_t child = Spawn({.command = {"/bin/sh", "-c", "/bin/cat | /bin/cat"},
-                             .descriptors = {input[0], writing.get(), kDevNull},
-                             .own_process_group = true});
-  ASSERT_GT(child, 0);
-  writing.Reset();
-  ASSERT_TRUE(WriteAll(kept[1].get(), "up"));
-  EXPECT_EQ(ReadAll(kept[2].get(), 2), "up");
-  EXPECT_EQ(WaitForChild(child, 0ms), std::nullopt);
-  // The pipe reaches its end only once the grandchildren have exited.
-  EXPECT_EQ(ReadAll(kept[2].get()), "");
-}
-
-TEST(ChildProcessTest, AMissingProgramSetsErrno) {
-  EXPECT_EQ(Spawn({.command = {"/no/such/program"}}), -1);
-  EXPECT_EQ(errno, ENOENT);
 }
 
 }  // namespace

@@ -42,11 +42,11 @@ class SWARM_EXPORT Admission {
   // unchanged: after a policy has become stricter, users must still be able to scale, label and
   // stop the service. But if the request changes the program that the containers run, check it like
   // a new service, because the setting was allowed only for the old program.
-  virtual Status Check(const ServiceRequest& request) noexcept = 0;
+  virtual Status Check(const ServiceRequest& request) = 0;
   // Returns whether this provider decides about the features that Docker Swarm lacks: privileged
   // tasks, devices and GPUs. If no provider does, the control API refuses these features. The
   // default returns false.
-  virtual bool DecidesPrivileges() const noexcept;
+  virtual bool DecidesPrivileges() const;
 };
 
 }  // namespace swarm

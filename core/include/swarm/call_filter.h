@@ -33,19 +33,19 @@ class SWARM_EXPORT CallFilter {
   virtual ~CallFilter();
   // Returns whether this filter allows or refuses restricted calls. Deciding filters run last, so
   // that the other filters see their refusals. Called once, when the filter is added.
-  virtual bool Decides() const noexcept { return false; }
+  virtual bool Decides() const { return false; }
   // Returns whether the filter also wants the unrestricted calls of this method, which come from
   // nodes and from the local socket. A filter always gets restricted calls. Called once for each
   // method, when the filter is added.
-  virtual bool Wants(std::string_view /*method*/) const noexcept { return false; }
+  virtual bool Wants(std::string_view /*method*/) const { return false; }
   // Answer the call or pass it to `next`, now or later. The filter may replace the context, the
   // request and the reply.
   virtual void Unary(CallContextPtr context, Payload request, UnaryReply reply,
-                     std::shared_ptr<UnaryHandler> next) noexcept = 0;
-  virtual void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept = 0;
+                     std::shared_ptr<UnaryHandler> next) = 0;
+  virtual void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) = 0;
   // Called when the rpc table has refused a remote call because of its certificate. Such a call
   // reaches neither Unary nor Stream.
-  virtual void OnRefused(const CallContext& /*context*/, const Status& /*why*/) noexcept {}
+  virtual void OnRefused(const CallContext& /*context*/, const Status& /*why*/) {}
 };
 
 // Optional second interface of a Router (dynamic_cast). Threading: [any].
@@ -54,7 +54,7 @@ class SWARM_EXPORT CallFilters {
   virtual ~CallFilters();
   // Adds a filter. Filters run in the order in which they were added. Destroy the result to remove
   // the filter; calls that are already in progress may still reach it afterwards.
-  virtual std::unique_ptr<Registration> AddFilter(std::shared_ptr<CallFilter> filter) noexcept = 0;
+  virtual std::unique_ptr<Registration> AddFilter(std::shared_ptr<CallFilter> filter) = 0;
 };
 
 // Adds the filter to the router. Returns FailedPrecondition if the router does not support filters,

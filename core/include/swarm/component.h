@@ -38,6 +38,7 @@ class SWARM_EXPORT ComponentContext {
 
   // [any]
   Loop& loop() { return *loop_; }
+  const std::shared_ptr<Loop>& shared_loop() const { return loop_; }
   const Logger& logger() const { return host_.logger(); }
   InstanceContext& host() const { return host_; }
   WallTime Now() const { return host_.runtime().clock().Now(); }

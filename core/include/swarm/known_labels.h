@@ -37,7 +37,7 @@ class KnownLabels {
 
   virtual ~KnownLabels() = default;
   // Returns the plugin's labels. Called once, when the node becomes a manager.
-  virtual std::vector<KnownLabel> List() const noexcept = 0;
+  virtual std::vector<KnownLabel> List() const = 0;
 };
 
 // Returns a provider of the role that answers with `labels`.
@@ -45,9 +45,9 @@ inline Result<std::unique_ptr<Instance>> DeclareLabels(std::vector<KnownLabel> l
   class Declared final : public Provides<KnownLabels> {
    public:
     explicit Declared(std::vector<KnownLabel> list) : list_(std::move(list)) {}
-    void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
-    void Stop(Function<void()> done) noexcept override { done(); }
-    std::vector<KnownLabel> List() const noexcept override { return list_; }
+    void Start(Function<void(Status)> done) override { done(Status::Ok()); }
+    void Stop(Function<void()> done) override { done(); }
+    std::vector<KnownLabel> List() const override { return list_; }
 
    private:
     const std::vector<KnownLabel> list_;

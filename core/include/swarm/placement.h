@@ -42,7 +42,7 @@ class SWARM_EXPORT NodeFacts {
   // Calls `visit` for each task that is assigned to the node and has not ended, until `visit`
   // returns false. Equal tasks share their `spec` and `service_annotations`, so compare these
   // pointers to skip repeated work.
-  virtual void VisitTasks(Function<bool(const Task&)> visit) const noexcept = 0;
+  virtual void VisitTasks(Function<bool(const Task&)> visit) const = 0;
 };
 
 enum class Fit : unsigned char {
@@ -57,10 +57,10 @@ class SWARM_EXPORT NodeJudge {
   virtual ~NodeJudge();
   // Returns why this judge refuses nodes. The reason "no license" appears in the task's error as
   // "no license on 3 nodes".
-  virtual std::string_view reason() const noexcept = 0;
+  virtual std::string_view reason() const = 0;
   // Returns whether the tasks fit on the node. The result may depend only on the node and its
   // tasks, because the scheduler asks again only when those change.
-  virtual Fit Judge(const NodeFacts& node) noexcept = 0;
+  virtual Fit Judge(const NodeFacts& node) = 0;
 };
 
 // Threading: the scheduler's loop.
@@ -70,10 +70,10 @@ class SWARM_EXPORT PlacementFilter {
 
   virtual ~PlacementFilter();
   // Returns the plugin's name, for use in messages.
-  virtual std::string_view name() const noexcept = 0;
+  virtual std::string_view name() const = 0;
   // Returns a judge for tasks like `task`, or null if the filter does not apply to them. If it
   // returns an error, the tasks stay pending and show that error.
-  virtual Result<std::unique_ptr<NodeJudge>> JudgeFor(const Task& task) noexcept = 0;
+  virtual Result<std::unique_ptr<NodeJudge>> JudgeFor(const Task& task) = 0;
 };
 
 // Threading: the scheduler's loop.
@@ -83,14 +83,14 @@ class SWARM_EXPORT PlacementRanking {
 
   virtual ~PlacementRanking();
   // Returns the name by which the scheduler's setting `strategy` selects this ranking.
-  virtual std::string_view name() const noexcept = 0;
+  virtual std::string_view name() const = 0;
   // Returns the node's cost. The cheapest node is preferred, and ties are broken at random. The
   // cost may depend only on the node and its tasks: the scheduler keeps all nodes sorted, and asks
   // again only when those change.
-  virtual double CostOf(const NodeFacts& node) noexcept = 0;
+  virtual double CostOf(const NodeFacts& node) = 0;
   // Returns whether nodes with fewer tasks of the same service are preferred regardless of their
   // cost. The default returns true.
-  virtual bool SpreadsServices() const noexcept;
+  virtual bool SpreadsServices() const;
 };
 
 }  // namespace swarm

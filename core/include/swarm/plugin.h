@@ -11,6 +11,9 @@
 // An instance is created, started, stopped and destroyed. Creating one must be quick and have no
 // side effects, but it may look up what it requires. All of that happens many times in one process,
 // so a plugin keeps no mutable static state.
+//
+// The core catches the exceptions of optional plugins (docs/plugin-bugs.md). Do not add `noexcept`
+// to their overrides: an exception that leaves such a function ends the process.
 #pragma once
 
 #include <cstdint>
@@ -128,11 +131,11 @@ class SWARM_EXPORT Instance {
   // from Provides<Interface> (swarm/provides.h), which does this right.
   virtual void* role() noexcept = 0;
   // Begins to work. `done` may run on any thread. The core calls Stop after an error, too.
-  virtual void Start(Function<void(Status)> done) noexcept = 0;
+  virtual void Start(Function<void(Status)> done) = 0;
   // Refuses new work, cancels what can be cancelled and waits for the rest. When `done` runs, no
   // thread, timer, stream or callback of the instance is left. May be called twice, without a Start
   // before, and before Start has called its `done`, which is then no longer needed.
-  virtual void Stop(Function<void()> done) noexcept = 0;
+  virtual void Stop(Function<void()> done) = 0;
 };
 
 // Reads events of the store and writes transactions; provides no interface.

@@ -66,7 +66,7 @@ class ProblemCheck {
   // Appends the current problems to `out`. Called on the leader every few seconds, one call at a
   // time, and not on the plugin's loop. It must be quick: a check that takes more than two seconds
   // is itself reported as a problem.
-  virtual void Check(const View& view, WallTime now, std::vector<Problem>* out) noexcept = 0;
+  virtual void Check(const View& view, WallTime now, std::vector<Problem>* out) = 0;
 };
 
 using CheckFn = Function<void(const View& view, WallTime now, std::vector<Problem>* out)>;
@@ -75,9 +75,9 @@ using CheckFn = Function<void(const View& view, WallTime now, std::vector<Proble
 template <class... Fn>
 Result<std::unique_ptr<Instance>> DeclareProblems(Fn... checks) {
   struct Declared final : Provides<ProblemCheck> {
-    void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
-    void Stop(Function<void()> done) noexcept override { done(); }
-    void Check(const View& view, WallTime now, std::vector<Problem>* out) noexcept override {
+    void Start(Function<void(Status)> done) override { done(Status::Ok()); }
+    void Stop(Function<void()> done) override { done(); }
+    void Check(const View& view, WallTime now, std::vector<Problem>* out) override {
       for (CheckFn& check : all) check(view, now, out);
     }
     std::vector<CheckFn> all;

@@ -3,8 +3,8 @@
 // callers do not notice the difference.
 //
 // The .proto file of a method says who may call it, and whether this manager or the leader answers
-// (swarmkit/v1/access.proto). Register a handler under the method's full name, such as
-// "/docker.swarmkit.v1.Control/GetNode"; it never checks roles itself.
+// (swarmkit/v1/access.proto). A handler never checks roles itself. This file names methods by their
+// paths, for code that learns them at run time. Other code uses rpc_typed.h.
 #pragma once
 
 #include <cstdint>
@@ -98,7 +98,7 @@ class SWARM_EXPORT UnaryHandler {
  public:
   virtual ~UnaryHandler();
   // [any] Must not block.
-  virtual void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept = 0;
+  virtual void Handle(CallContextPtr context, Payload request, UnaryReply reply) = 0;
 };
 
 // The serving side of an open stream. If the method takes a single request, that is the first Read.
@@ -122,7 +122,7 @@ class SWARM_EXPORT StreamHandler {
  public:
   virtual ~StreamHandler();
   // [any] Must not block.
-  virtual void Open(ServerStreamPtr stream) noexcept = 0;
+  virtual void Open(ServerStreamPtr stream) = 0;
 };
 
 // The calling side of an open stream. Threading: [any]. Dropping it cancels the call.

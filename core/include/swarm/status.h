@@ -81,9 +81,10 @@ enum class Cause : std::uint8_t {
   kNodeNotDown = 34,
   kNotAttachable = 35,
   kMissingSecretOrConfig = 36,
-  kListTooLong = 37,  // for one message; the caller can ask for it in parts
-  kWrongKey = 38,     // the data exists, and was encrypted with another key
-  kLocked = 39,       // another program holds a lock on the data
+  kListTooLong = 37,   // for one message; the caller can ask for it in parts
+  kWrongKey = 38,      // the data exists, and was encrypted with another key
+  kLocked = 39,        // another program holds a lock on the data
+  kNeedsArchive = 40,  // the files cannot be saved one by one, but only as an archive
 };
 
 // The cause that stands for a value of `errno`, or kOther.

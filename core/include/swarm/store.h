@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -202,8 +203,8 @@ class SWARM_EXPORT Reader {
   // Calls `visit` for each object found, until it returns false. `visit` must not write.
   // InvalidArgument "invalid find argument type" when the table has no index for `by`.
   virtual Status FindMessages(Table table, const By& by,
-                              Function<bool(const MessagePtr&)> visit) const noexcept = 0;
-  virtual Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const noexcept = 0;
+                              Function<bool(const MessagePtr&)> visit) const = 0;
+  virtual Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const = 0;
   // Number of objects in a table, in constant time.
   virtual std::size_t Count(Table table) const noexcept = 0;
 
@@ -221,6 +222,26 @@ class SWARM_EXPORT Reader {
     return out;
   }
   Result<std::vector<TaskPtr>> FindTasks(const By& by) const;
+  // Like FindMessages. `visit` takes a `const M&`, or a `std::shared_ptr<const M>` if it keeps the
+  // object. It returns nothing, or false to stop.
+  template <class M, class Visit>
+  Status ForEach(const By& by, Visit visit) const {
+    return FindMessages(TableOf<M>::value, by, [&visit](const MessagePtr& message) -> bool {
+      const auto call = [&] {
+        if constexpr (std::is_invocable_v<Visit&, const M&>) {
+          return visit(static_cast<const M&>(*message));
+        } else {
+          return visit(std::static_pointer_cast<const M>(message));
+        }
+      };
+      if constexpr (std::is_void_v<decltype(call())>) {
+        call();
+        return true;
+      } else {
+        return call();
+      }
+    });
+  }
 };
 
 // One consistent, committed version of the whole store. It is cheap to take and to keep, but its
@@ -281,6 +302,25 @@ struct Event {
   MessagePtr old_object;  // kUpdate: the object before, when known
   TaskPtr task;           // tasks only
   TaskPtr old_task;
+
+  // These return `object` or `old_object`, or null if the event is about another table.
+  template <class M>
+  const M* As() const {
+    return table == TableOf<M>::value ? static_cast<const M*>(object.get()) : nullptr;
+  }
+  template <class M>
+  const M* OldAs() const {
+    return table == TableOf<M>::value ? static_cast<const M*>(old_object.get()) : nullptr;
+  }
+  // The same, for a caller that keeps the object.
+  template <class M>
+  std::shared_ptr<const M> Shared() const {
+    return table == TableOf<M>::value ? std::static_pointer_cast<const M>(object) : nullptr;
+  }
+  template <class M>
+  std::shared_ptr<const M> OldShared() const {
+    return table == TableOf<M>::value ? std::static_pointer_cast<const M>(old_object) : nullptr;
+  }
 };
 
 // The changes of one transaction, in the order in which it made them. All watchers share it.

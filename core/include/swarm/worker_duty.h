@@ -24,14 +24,13 @@ class SWARM_EXPORT WorkerDuty {
   virtual ~WorkerDuty();
   // Called when this node has become a worker of a cluster. Use `managers` (swarm/agent.h) to call
   // the managers with this node's certificate.
-  virtual void BeginDuty(const NodeInfo& node,
-                         std::shared_ptr<ManagerSource> managers) noexcept = 0;
+  virtual void BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> managers) = 0;
   // Passes the cluster's object for this node. Called soon after BeginDuty, and again whenever
   // anything in the object but its status changes.
-  virtual void OnNode(const docker::swarmkit::v1::Node&) noexcept {}
+  virtual void OnNode(const docker::swarmkit::v1::Node&) {}
   // Called when the node becomes a manager or stops, even if BeginDuty was never called. Stop all
   // work, and then call `done` on any thread.
-  virtual void EndDuty(Function<void()> done) noexcept = 0;
+  virtual void EndDuty(Function<void()> done) = 0;
 };
 
 }  // namespace swarm

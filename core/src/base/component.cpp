@@ -17,7 +17,7 @@ class Component final : public Instance {
 
   void* role() noexcept override { return nullptr; }
 
-  void Start(Function<void(Status)> done) noexcept override {
+  void Start(Function<void(Status)> done) override {
     auto writer = store_.CurrentWriter();
     if (!writer.ok()) return done(writer.status());
     context_ = std::make_unique<ComponentContext>(host_, store_, *std::move(writer), options_.name);
@@ -25,7 +25,7 @@ class Component final : public Instance {
     context_->loop().Post([this] { Begin(); });
   }
 
-  void Stop(Function<void()> done) noexcept override {
+  void Stop(Function<void()> done) override {
     if (context_) {
       context_->loop().Stop();
       subscription_.reset();

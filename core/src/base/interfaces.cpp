@@ -79,7 +79,7 @@ void Consensus::ConfirmLeadership(Function<void(Status)> done) noexcept {
 }
 RouteFinder::~RouteFinder() = default;
 Admission::~Admission() = default;
-bool Admission::DecidesPrivileges() const noexcept { return false; }
+bool Admission::DecidesPrivileges() const { return false; }
 Dependencies::~Dependencies() = default;
 Controller::~Controller() = default;
 TaskNetworks::~TaskNetworks() = default;
@@ -104,7 +104,7 @@ NodeFacts::~NodeFacts() = default;
 NodeJudge::~NodeJudge() = default;
 PlacementFilter::~PlacementFilter() = default;
 PlacementRanking::~PlacementRanking() = default;
-bool PlacementRanking::SpreadsServices() const noexcept { return true; }
+bool PlacementRanking::SpreadsServices() const { return true; }
 
 std::uint64_t Random::Below(std::uint64_t limit) noexcept {
   SWARM_CHECK(limit > 0, "a range has at least one value");

@@ -12,50 +12,6 @@
 namespace swarm::config {
 namespace {
 
-constexpr std::string_view kBuiltIn = R"(plugins:
-  consensus: {use: raft}
-  store: {use: store}
-  proxy: {use: proxy-raft}
-  dispatcher: {use: dispatcher}
-  ca: {use: ca}
-  agent: {use: agent}
-  executor: [{use: auto, default: true}, {use: process}]
-  network: {use: overlay, optional: true}
-  control: [{use: controlapi}, {use: dockerapi}, {use: webview}]
-  components: [{use: orchestrator}, {use: scheduler}, {use: allocator}, {use: keymanager},
-    {use: rolemanager}, {use: gossip}, {use: logbroker}, {use: volumes}, {use: engine-pool},
-    {use: access}, {use: admission-http}, {use: audit}, {use: backup}, {use: task-streams},
-    {use: usage}, {use: local-volumes}, {use: notify}, {use: releases}, {use: schedules},
-    {use: autoscaler}, {use: image-updates}, {use: rebalancer, only_labelled: true},
-    {use: images}, {use: gateway}]
-)";
-
-bool EntryUses(const Node& item, std::string_view name) {
-  const Node* use = item.Find("use");
-  return use != nullptr && use->scalar == name;
-}
-
-bool UsesExecutor(const Node& item, const std::string& name) {
-  return EntryUses(item, name) || EntryUses(item, "executor-" + name);
-}
-
-// Returns the list `plugins.SECTION`, or null if it is missing or is not a list.
-Node* PluginList(Node& root, std::string_view section) {
-  Node* plugins = root.Find("plugins");
-  Node* list = plugins != nullptr ? plugins->Find(section) : nullptr;
-  return list != nullptr && list->kind == Node::Kind::kList ? list : nullptr;
-}
-
-void SetEntryKey(Node& item, const std::string& key, const std::string& text) {
-  Node value;
-  value.kind = Node::Kind::kScalar;
-  value.place = item.place;
-  value.scalar = text;
-  value.if_known = true;
-  std::erase_if(item.entries, [&key](const Entry& entry) { return entry.key == key; });
-  item.entries.push_back({key, item.place, std::move(value)});
-}
-
 // Returns node.state_dir with the overrides applied. Errors are ignored here, because the check of
 // the whole file reports them.
 std::string StateDirOf(Node root, const std::vector<Override>& overrides) {
@@ -111,16 +67,37 @@ void MarkAsBuiltIn(Node& node) {
 
 }  // namespace
 
-Node BuiltInPlugins() {
-  Result<Node> root = ParseYaml(kBuiltIn, kBuiltInName);
+bool EntryUses(const Node& item, std::string_view name) {
+  const Node* use = item.Find("use");
+  return use != nullptr && use->scalar == name;
+}
+
+Node* PluginList(Node& root, std::string_view section) {
+  Node* plugins = root.Find("plugins");
+  Node* list = plugins != nullptr ? plugins->Find(section) : nullptr;
+  return list != nullptr && list->kind == Node::Kind::kList ? list : nullptr;
+}
+
+void SetEntryKey(Node& item, const std::string& key, const std::string& text) {
+  Node value;
+  value.kind = Node::Kind::kScalar;
+  value.place = item.place;
+  value.scalar = text;
+  value.if_known = true;
+  std::erase_if(item.entries, [&key](const Entry& entry) { return entry.key == key; });
+  item.entries.push_back({key, item.place, std::move(value)});
+}
+
+Node BuiltInPlugins(const StandardSet& standard) {
+  Result<Node> root = ParseYaml(standard.yaml, kBuiltInName);
   SWARM_CHECK(root.ok(), "the built-in configuration is valid YAML");
   return std::move(*root->Find("plugins"));
 }
 
-void AddBuiltIn(Node& root, Errors& errors) {
+void AddBuiltIn(Node& root, const StandardSet& standard, Errors& errors) {
   if (root.kind == Node::Kind::kNull) root.kind = Node::Kind::kMap;
   if (root.kind != Node::Kind::kMap) return;
-  Node defaults = BuiltInPlugins();
+  Node defaults = BuiltInPlugins(standard);
   MarkAsBuiltIn(defaults);
   Node* plugins = root.Find("plugins");
   if (plugins == nullptr) {
@@ -142,7 +119,7 @@ void AddBuiltIn(Node& root, Errors& errors) {
 std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
                                   const ChooseExecutor& choose, bool unversioned, Errors& errors) {
   Node* list = PluginList(root, "executor");
-  if (list == nullptr) return overrides;
+  if (list == nullptr || !choose) return overrides;
   std::vector<Node>& items = list->items;
   const auto at = std::find_if(items.begin(), items.end(),
                                [](const Node& item) { return EntryUses(item, kAuto); });
@@ -167,20 +144,18 @@ std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
     for (Node& item : items)
       std::erase_if(item.entries, [](const Entry& key) { return key.key == "default"; });
   }
-  bool keeps_processes = false;
+  bool becomes_default = true;
   if (name.empty() || name == kAuto) {
-    const auto chosen =
-        choose ? choose(StateDirOf(root, overrides), unversioned) : std::string("oci");
+    const auto chosen = choose(StateDirOf(root, overrides), unversioned);
     if (!chosen.ok()) {
       errors.Add(entry.place, "plugins.executor.auto: " + chosen.status().message());
       return overrides;
     }
-    name = *chosen;
-    keeps_processes = name == "process";
+    name = chosen->name;
+    becomes_default = chosen->becomes_default;
   }
-  // A node that keeps its processes also keeps its default executor: the first one of its list.
   const bool is_default =
-      marked || (!keeps_processes && std::ranges::none_of(items, IsMarkedDefault));
+      marked || (becomes_default && std::ranges::none_of(items, IsMarkedDefault));
   // The file may already list the chosen executor, to give it settings. Use that entry then.
   Node* named = FindPluginEntry(*list, name);
   if (named == nullptr) {
@@ -189,37 +164,6 @@ std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
   }
   if (is_default) SetEntryKey(*named, "default", "true");
   return overrides;
-}
-
-void AddImagesForOci(Node& root) {
-  const Node* executors = PluginList(root, "executor");
-  if (executors == nullptr) return;
-  for (const Node& executor : executors->items) {
-    if (!UsesExecutor(executor, "oci")) continue;
-    Node* components = root.Find("plugins")->Find("components");
-    if (components->kind == Node::Kind::kNull) components->kind = Node::Kind::kList;
-    if (FindPluginEntry(*components, "images") != nullptr) return;
-    Node images;
-    images.kind = Node::Kind::kMap;
-    images.place = executor.place;
-    SetEntryKey(images, "use", "images");
-    components->items.push_back(std::move(images));
-    return;
-  }
-}
-
-void ShareEngineWithDockerApi(Node& root) {
-  const Node* executors = PluginList(root, "executor");
-  Node* control = PluginList(root, "control");
-  Node* api = control != nullptr ? FindPluginEntry(*control, "dockerapi") : nullptr;
-  if (executors == nullptr || api == nullptr) return;
-  if (const Node* own = api->Find("engine"); own != nullptr && own->scalar != kAuto) return;
-  for (const Node& executor : executors->items) {
-    if (!UsesExecutor(executor, "docker")) continue;
-    const Node* named = executor.Find("engine");
-    const std::string engine = named != nullptr ? named->scalar : "unix:///var/run/docker.sock";
-    if (engine.starts_with("unix://")) return SetEntryKey(*api, "engine", engine);
-  }
 }
 
 }  // namespace swarm::config

@@ -1,12 +1,14 @@
-// The built-in configuration, and how it completes a file.
+// How the built-in configuration (StandardSet) completes a file.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/check.h"
 #include "config/config.h"
 #include "config/tree.h"
+#include "swarm/export.h"
 
 namespace swarm::config {
 
@@ -21,12 +23,12 @@ inline constexpr std::string_view kNone = "none";
 inline constexpr std::string_view kAuto = "auto";
 
 // Returns the section `plugins` of the built-in configuration.
-Node BuiltInPlugins();
+Node BuiltInPlugins(const StandardSet& standard);
 
 // Adds the sections of plugins that the file leaves out. Replaces `use: defaults` with the built-in
 // entries, except for plugins that the list already names. All added nodes have `if_known` set, so
 // a setting that the plugin does not know is no error.
-void AddBuiltIn(Node& root, Errors& errors);
+void AddBuiltIn(Node& root, const StandardSet& standard, Errors& errors);
 
 // Replaces `use: auto` with the executor of the flag --executor, or else with the result of
 // `choose`. That executor becomes the default unless the list marks another. Returns the overrides
@@ -34,11 +36,10 @@ void AddBuiltIn(Node& root, Errors& errors);
 std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
                                   const ChooseExecutor& choose, bool unversioned, Errors& errors);
 
-// Adds the component `images` if the executor `oci`, which cannot work without it, is configured.
-void AddImagesForOci(Node& root);
-
-// If the setting `engine` of `dockerapi` is `auto` or missing, sets it to the engine of the
-// executor `docker`, provided that this engine has a unix socket.
-void ShareEngineWithDockerApi(Node& root);
+// Returns the list `plugins.SECTION`, or null if it is missing or is not a list.
+SWARM_EXPORT Node* PluginList(Node& root, std::string_view section);
+SWARM_EXPORT bool EntryUses(const Node& item, std::string_view name);
+// Sets a key of a plugin's entry. It is no error if the plugin does not know the key.
+SWARM_EXPORT void SetEntryKey(Node& item, const std::string& key, const std::string& text);
 
 }  // namespace swarm::config

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/tree.h"
 #include "host/host.h"
 #include "swarm/export.h"
 #include "swarm/plugin.h"
@@ -61,7 +62,7 @@ struct NodeConfig {
 // A value from the command line, in place of the file's. Applied in order; a list's first override
 // replaces it, later ones with the same key add to it.
 //   key: "join.address"; "plugins.consensus.election_timeout"; for a section that is a list, the
-//   entry's plugin comes in between: "plugins.executor.docker.engine".
+//   entry's plugin comes in between: "plugins.executor.vm.memory".
 //   "plugins.consensus" or "plugins.executor" alone choose the plugin: `use: <value>`.
 struct Override {
   std::string flag;  // "--join-addr": stands in messages where a file's place would
@@ -75,10 +76,25 @@ struct Override {
 using FindPlugin = std::function<Result<const PluginDescriptor*>(
     std::string_view name, const std::vector<std::string>& path)>;
 
-// Names the executor for which `use: auto` stands on a node with this state folder. `unversioned`:
-// the file has no `version`, or version 1, so up to release 0.5.0 the node ran processes.
+struct AutoExecutor {
+  std::string name;
+  bool becomes_default = true;  // unless the file marks another executor
+};
+
+// Chooses the executor for which `use: auto` stands on a node with this state folder.
+// `unversioned`: the file has no `version`, or version 1.
 using ChooseExecutor =
-    std::function<Result<std::string>(const std::string& state_dir, bool unversioned)>;
+    std::function<Result<AutoExecutor>(const std::string& state_dir, bool unversioned)>;
+
+// The plugins that a node runs where its file says nothing else. The core knows none of them: the
+// program hands them in.
+struct StandardSet {
+  std::string_view yaml = "plugins: {}";  // the built-in configuration
+  ChooseExecutor choose = nullptr;
+  std::string_view auto_help = {};  // explains `use: auto` in the printed default
+  // Adds what one plugin needs of another. It runs after the flags are applied.
+  std::function<void(Node& root)> complete = nullptr;
+};
 
 // A file that adds one plugin to a configuration, in the section that fits its roles.
 struct AddedPlugin {
@@ -92,15 +108,16 @@ struct LoadResult {
   std::vector<std::string> errors;  // in order of their place
 };
 
-// `text`: the file's content; `file`: its name in messages. Without `choose`, auto is oci.
+// `text`: the file's content; `file`: its name in messages.
 SWARM_EXPORT LoadResult Load(std::string_view text, std::string_view file,
                              const std::vector<Override>& overrides, const FindPlugin& find,
-                             const ChooseExecutor& choose = nullptr,
+                             const StandardSet& standard = {},
                              const std::vector<AddedPlugin>& added = {});
 
 // A complete YAML file with every key commented: the core's, and those of the plugins in use, or
 // that could be (`available`, commented out). Loading it gives the same as "version: 3".
 SWARM_EXPORT Result<std::string> PrintDefault(
-    const FindPlugin& find, const std::vector<const PluginDescriptor*>& available);
+    const FindPlugin& find, const StandardSet& standard,
+    const std::vector<const PluginDescriptor*>& available);
 
 }  // namespace swarm::config

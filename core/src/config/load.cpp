@@ -137,7 +137,7 @@ class Loader {
     const bool settled =
         found.ok() ? Provides(**found, section.roles) : found.status().code() != Code::kNotFound;
     if (section.key != "consensus" || settled) return found;
-    // The prefix is optional here, because `raft` and the plugins of authors have none. A plugin of
+    // The prefix is optional here, because not every consensus has it. A plugin of
     // another role does not hide the one with the prefix.
     auto prefixed = find_("consensus-" + used, config_.plugin_path);
     return prefixed.status().code() == Code::kNotFound ? found : prefixed;
@@ -244,7 +244,7 @@ class Loader {
 
 LoadResult Load(std::string_view text, std::string_view file,
                 const std::vector<Override>& overrides, const FindPlugin& find,
-                const ChooseExecutor& choose, const std::vector<AddedPlugin>& added) {
+                const StandardSet& standard, const std::vector<AddedPlugin>& added) {
   LoadResult result;
   Result<Node> root = ParseYaml(text, file);
   if (!root.ok()) {
@@ -255,10 +255,10 @@ LoadResult Load(std::string_view text, std::string_view file,
   Errors errors;
   const bool unversioned = IsUnversioned(*root, errors);
   result.config.creates_cluster_by_default = unversioned;
-  AddBuiltIn(*root, errors);
-  ApplyOverrides(ResolveAuto(*root, overrides, choose, unversioned, errors), *root, errors);
-  AddImagesForOci(*root);
-  ShareEngineWithDockerApi(*root);
+  AddBuiltIn(*root, standard, errors);
+  ApplyOverrides(ResolveAuto(*root, overrides, standard.choose, unversioned, errors), *root,
+                 errors);
+  if (standard.complete) standard.complete(*root);
   Loader(find, added, result.config, errors).Load(*root);
   result.errors = errors.Lines();
   return result;

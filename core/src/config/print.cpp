@@ -88,8 +88,9 @@ struct Used {
 
 class DefaultPrinter {
  public:
-  DefaultPrinter(const FindPlugin& find, const std::vector<const PluginDescriptor*>& available)
-      : find_(find), available_(available) {}
+  DefaultPrinter(const FindPlugin& find, const StandardSet& standard,
+                 const std::vector<const PluginDescriptor*>& available)
+      : find_(find), standard_(standard), available_(available) {}
 
   Result<std::string> Print() {
     out_.Comment(
@@ -111,10 +112,10 @@ class DefaultPrinter {
                  "plugins that your list does not name.");
     out_.Line(0, "plugins:");
     out_.Setting(1, PluginPathSetting());
-    const Node plugins = BuiltInPlugins();
+    const Node plugins = BuiltInPlugins(standard_);
     for (const PluginSection& section : PluginSections()) {
       const Node* node = plugins.Find(section.key);
-      SWARM_RETURN_IF_ERROR(PrintPlugins(section, *node));
+      if (node != nullptr) SWARM_RETURN_IF_ERROR(PrintPlugins(section, *node));
     }
     return out_.Take();
   }
@@ -138,11 +139,7 @@ class DefaultPrinter {
     for (const Node& item : section.list ? node.items : one) {
       const Node* use = item.Find("use");
       if (use->scalar == kAuto) {
-        out_.Comment(2,
-                     "docker if a Docker Engine answers at the node's first start, else oci. The "
-                     "node remembers the choice in the file default-executor of its state folder. "
-                     "To give that executor settings, list it too. It is the default executor "
-                     "unless another executor has `default: true`.");
+        out_.Comment(2, standard_.auto_help);
         out_.Line(2, "- use: " + use->scalar);
         continue;
       }
@@ -181,15 +178,16 @@ class DefaultPrinter {
   }
 
   const FindPlugin& find_;
+  const StandardSet& standard_;
   const std::vector<const PluginDescriptor*>& available_;
   Printer out_;
 };
 
 }  // namespace
 
-Result<std::string> PrintDefault(const FindPlugin& find,
+Result<std::string> PrintDefault(const FindPlugin& find, const StandardSet& standard,
                                  const std::vector<const PluginDescriptor*>& available) {
-  return DefaultPrinter(find, available).Print();
+  return DefaultPrinter(find, standard, available).Print();
 }
 
 }  // namespace swarm::config

@@ -37,7 +37,7 @@ SWARM_EXPORT std::span<const PluginSection> PluginSections();
 
 // What the names of a section's plugins begin with, and `use` may leave out: "executor-".
 std::string_view PluginPrefix(std::string_view section);
-// "executor-sim" for `use: sim` of an executor.
+// "executor-vm" for `use: vm` of an executor.
 std::string PluginName(std::string_view section, std::string_view use);
 // The reverse: the shortest value of `use` for the plugin.
 std::string UseOf(const PluginSection& section, const PluginDescriptor& descriptor);
@@ -46,7 +46,7 @@ const PluginSection& SectionFor(const PluginDescriptor& descriptor);
 
 // The entry of a list of plugins with that `name`, or without one with that `use`; null if there is
 // none.
-Node* FindPluginEntry(Node& list, std::string_view name);
+SWARM_EXPORT Node* FindPluginEntry(Node& list, std::string_view name);
 
 // Moves checked values to where they belong, and checks what no type can.
 void FillCore(const Node& root, NodeConfig& config, Errors& errors);

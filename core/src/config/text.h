@@ -9,9 +9,9 @@
 
 namespace swarm::config {
 
-// Reads UTF-8, UTF-16 and UTF-32, each with or without a byte-order mark, and the line ends of
-// Unix, Windows and old Macs. Returns InvalidArgument with "file:line:column: why" for other
-// encodings, which cannot be detected reliably, and for files that are not text.
+// Reads UTF-8, UTF-16 with a byte-order mark, and the line ends of Unix, Windows and old Macs.
+// Returns InvalidArgument with "file:line:column: why" for other encodings, and for files that are
+// not text.
 SWARM_EXPORT Result<std::string> DecodeText(std::string_view bytes, std::string_view file);
 
 // Returns the number of characters in UTF-8 text. Editors count columns this way.

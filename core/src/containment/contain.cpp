@@ -3,7 +3,6 @@
 #include <cxxabi.h>
 
 #include <array>
-#include <csetjmp>
 #include <cstdlib>
 #include <exception>
 #include <utility>
@@ -11,14 +10,8 @@
 namespace swarm::containment {
 namespace {
 
-struct Frame {
-  std::jmp_buf back{};
-  const char* plugin = nullptr;
-  std::optional<std::string>* failure = nullptr;
-};
-
-// This state is global, because the terminate handler takes no arguments.
-thread_local Frame* innermost = nullptr;
+// This state is global, because the handlers of signals and of std::terminate read it.
+thread_local const char* contained_plugin = nullptr;
 std::terminate_handler earlier_handler = nullptr;
 std::array<char, 256> fatal_exception{};
 
@@ -38,47 +31,27 @@ std::string DescribeCurrentException() {
 }
 
 void OnTerminate() {
-  if (innermost == nullptr) {
-    DescribeCurrentException().copy(fatal_exception.data(), fatal_exception.size() - 1);
-    return earlier_handler();
-  }
-  *innermost->failure = DescribeCurrentException();
-  // The C++ runtime treats std::terminate as the exception's catch block, so end that block.
-  if (std::current_exception() != nullptr) abi::__cxa_end_catch();
-  std::longjmp(innermost->back, 1);
-}
-
-// Runs `fn`, and records its exception in `frame`. This is separate from Contain, because after a
-// longjmp, the function that called setjmp cannot rely on local variables that have changed.
-[[gnu::noinline]] void Enter(Frame& frame, absl::FunctionRef<void()> fn) {
-  if (setjmp(frame.back) != 0) return;
-  try {
-    fn();
-  } catch (...) {
-    *frame.failure = DescribeCurrentException();
-  }
+  DescribeCurrentException().copy(fatal_exception.data(), fatal_exception.size() - 1);
+  earlier_handler();
 }
 
 }  // namespace
 
 std::optional<std::string> Contain(const char* plugin, absl::FunctionRef<void()> fn) noexcept {
-  InstallTerminateHandler();
+  const char* const outer = std::exchange(contained_plugin, plugin);
   std::optional<std::string> failure;
-  Frame frame{.plugin = plugin, .failure = &failure};
-  Frame* const outer = std::exchange(innermost, &frame);
-  Enter(frame, fn);
-  innermost = outer;
+  try {
+    fn();
+  } catch (...) {
+    failure = DescribeCurrentException();
+  }
+  contained_plugin = outer;
   return failure;
 }
 
-const char* ContainedPlugin() noexcept {
-  return innermost != nullptr ? innermost->plugin : nullptr;
-}
+const char* ContainedPlugin() noexcept { return contained_plugin; }
 
-void InstallTerminateHandler() {
-  [[maybe_unused]] static const bool installed =
-      (earlier_handler = std::set_terminate(OnTerminate)) != nullptr;
-}
+void InstallTerminateHandler() { earlier_handler = std::set_terminate(OnTerminate); }
 
 const char* FatalException() noexcept { return fatal_exception.data(); }
 

@@ -272,7 +272,7 @@ class GuardedRouter final : public Router, public CallFilters {
                               std::make_shared<GuardedStreamHandler>(std::move(handler), lease_));
     });
   }
-  std::unique_ptr<Registration> AddFilter(std::shared_ptr<CallFilter> filter) noexcept override {
+  std::unique_ptr<Registration> AddFilter(std::shared_ptr<CallFilter> filter) override {
     const auto guarded = std::make_shared<GuardedFilter>(std::move(filter), lease_);
     std::vector<std::string> wanted = guarded->wanted();
     wanted.emplace_back("*");

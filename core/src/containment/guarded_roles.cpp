@@ -202,7 +202,7 @@ class LentNode final : public NodeFacts {
   std::uint32_t TaskCountOf(const std::string& service_id) const noexcept override {
     return facts_.Use(0U, [&](const NodeFacts& real) { return real.TaskCountOf(service_id); });
   }
-  void VisitTasks(Function<bool(const Task&)> visit) const noexcept override {
+  void VisitTasks(Function<bool(const Task&)> visit) const override {
     const auto tasks = facts_.Use(std::vector<Task>(), [](const NodeFacts& real) {
       std::vector<Task> copies;
       real.VisitTasks([&copies](const Task& task) {

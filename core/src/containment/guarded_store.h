@@ -31,11 +31,11 @@ class LentReader : public Interface {
     return reader_.Use(TaskPtr(), [&](const Reader& real) { return real.GetTask(id); });
   }
   Status FindMessages(Table table, const By& by,
-                      Function<bool(const MessagePtr&)> visit) const noexcept override {
+                      Function<bool(const MessagePtr&)> visit) const override {
     return Visit(visit,
                  [&](const Reader& real, auto add) { return real.FindMessages(table, by, add); });
   }
-  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const noexcept override {
+  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const override {
     return Visit(visit, [&](const Reader& real, auto add) { return real.FindTasks(by, add); });
   }
   std::size_t Count(Table table) const noexcept override {

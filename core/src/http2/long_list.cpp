@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "base/long_lists.h"
-#include "swarmd/v1/task_lists.pb.h"
+#include "swarmd/v1/task_lists.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::http2 {
 namespace {
@@ -58,7 +59,8 @@ class JoinedParts final : public ServerStream {
       : mailbox_(std::move(mailbox)),
         call_(std::move(call)),
         client_(std::move(client)),
-        context_(std::make_shared<ReadsPartsContext>(client_->context(), base::kListTasksInParts)),
+        context_(std::make_shared<ReadsPartsContext>(
+            client_->context(), swarmd::v1::TaskLists::kListTasksInParts.path)),
         request_(std::move(request)) {}
 
   const CallContextPtr& context() const noexcept override { return context_; }
@@ -139,14 +141,15 @@ class JoinedParts final : public ServerStream {
 }  // namespace
 
 bool MayBeLongList(Call& call) {
-  return call.method() == base::kListTasks &&
+  return call.method() == ::docker::swarmkit::v1::Control::kListTasks.path &&
          !call.context()->metadata().contains(base::kReadsPartsKey);
 }
 
 void ServeLongList(CallTarget& target, std::shared_ptr<Mailbox> mailbox, std::shared_ptr<Call> call,
                    const Payload& request) {
   ServerStreamPtr client = call->Stream();
-  auto context = std::make_shared<ReadsPartsContext>(client->context(), base::kListTasks);
+  auto context = std::make_shared<ReadsPartsContext>(
+      client->context(), ::docker::swarmkit::v1::Control::kListTasks.path);
   auto reply = [&target, mailbox = std::move(mailbox), call = std::move(call),
                 client = std::move(client), request](const Result<Payload>& answer) {
     if (!base::IsReferralToParts(answer.status())) {

@@ -134,11 +134,13 @@ class GuestNode final : public Guest {
 
 }  // namespace
 
-GuestHost::GuestHost(Runtime& runtime, Logger logger, config::FindPlugin find, Network& network,
-                     rpc::Loopback& loopback, const NodeInfo& host)
+GuestHost::GuestHost(Runtime& runtime, Logger logger, config::FindPlugin find,
+                     config::StandardSet standard, Network& network, rpc::Loopback& loopback,
+                     const NodeInfo& host)
     : runtime_(runtime),
       logger_(std::move(logger)),
       find_(std::move(find)),
+      standard_(std::move(standard)),
       network_(network),
       loopback_(loopback),
       host_(host) {}
@@ -154,7 +156,7 @@ Result<std::unique_ptr<Guest>> GuestHost::Start(const GuestOptions& options,
   std::shared_ptr<ManagerSource> managers;
   {
     const std::lock_guard lock(mutex_);
-    loaded = config::Load(options.config, "guest", {}, find_);
+    loaded = config::Load(options.config, "guest", {}, find_, standard_);
     managers = managers_;
   }
   if (!loaded.errors.empty()) {

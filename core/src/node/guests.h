@@ -17,11 +17,11 @@ namespace swarm::node {
 // Threading: [any]. The object must outlive its guests.
 class GuestHost final : public Guests {
  public:
-  // The guests run on `runtime`. `find` is as for config::Load, and is called by one thread at a
-  // time. `network`, `loopback` and `host` belong to the node through which the guests reach the
-  // cluster.
-  GuestHost(Runtime& runtime, Logger logger, config::FindPlugin find, Network& network,
-            rpc::Loopback& loopback, const NodeInfo& host);
+  // The guests run on `runtime`. `find` and `standard` are as for config::Load, and are used by one
+  // thread at a time. `network`, `loopback` and `host` belong to the node through which the guests
+  // reach the cluster.
+  GuestHost(Runtime& runtime, Logger logger, config::FindPlugin find, config::StandardSet standard,
+            Network& network, rpc::Loopback& loopback, const NodeInfo& host);
 
   // Sets the managers that newly started guests connect to. If null, this node is a manager and
   // forwards the guests' calls.
@@ -35,6 +35,7 @@ class GuestHost final : public Guests {
   const Logger logger_;
   std::mutex mutex_;
   const config::FindPlugin find_;            // guarded by mutex_
+  const config::StandardSet standard_;       // guarded by mutex_
   std::shared_ptr<ManagerSource> managers_;  // guarded by mutex_
   Network& network_;
   rpc::Loopback& loopback_;

@@ -15,7 +15,7 @@ namespace {
 
 Status NoRestorer() {
   return {Code::kFailedPrecondition,
-          "no plugin restores backups; add `{use: backup}` to plugins.components"};
+          "no plugin restores backups; add `{use: defaults}` to plugins.components"};
 }
 
 constexpr std::string_view kPeersFile = "/state.json";
@@ -119,7 +119,7 @@ Status Node::Life::LoadIdentity() {
   identities_ = host_->node().FindAs<IdentityProvider>(kIdentityRole);
   if (identities_ == nullptr) {
     return {Code::kFailedPrecondition,
-            "no plugin provides identity/1; name one under plugins.ca, as `ca: {use: ca}`"};
+            "no plugin provides identity/1; name one under plugins.ca, or leave that section out"};
   }
   // The file may be gone once the node has joined.
   config::NodeConfig::Join& join = config_.join;

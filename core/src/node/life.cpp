@@ -36,7 +36,8 @@ Node::Life::Life(NodeSetup setup)
       guests_(setup_.guest_plugins
                   ? std::make_unique<GuestHost>(
                         setup_.guest_runtime != nullptr ? *setup_.guest_runtime : runtime_,
-                        setup_.logger, setup_.guest_plugins, *setup_.network, *loopback_, info_)
+                        setup_.logger, setup_.guest_plugins, setup_.guest_standard, *setup_.network,
+                        *loopback_, info_)
                   : nullptr),
       gateway_(*loopback_, config_.listen.control, membership_, setup_.kept_sockets, guests_.get()),
       state_{.creates_cluster_by_default = config_.creates_cluster_by_default} {

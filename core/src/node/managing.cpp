@@ -7,7 +7,7 @@
 #include "swarm/consensus.h"
 #include "swarm/files.h"
 #include "swarm/proxy.h"
-#include "swarmkit/v1/health.pb.h"
+#include "swarmkit/v1/health.calls.h"
 
 namespace swarm::node {
 namespace {
@@ -85,9 +85,8 @@ void Node::Life::StartManager() {
   if (!asks || !HasLog()) return start(false);
   pb::HealthCheckRequest request;
   request.set_service("Raft");
-  CallManagerAt(configured_address_, "/docker.swarmkit.v1.Health/Check",
-                Payload::Of(std::move(request)), kJoinAddressTimeout,
-                Then([start](const Status& status) {
+  CallManagerAt(configured_address_, pb::Health::kCheck.path, Payload::Of(std::move(request)),
+                kJoinAddressTimeout, Then([start](const Status& status) {
                   start(status.ok() || status.code() == Code::kPermissionDenied);
                 }));
 }

@@ -9,8 +9,8 @@
 #include "node/life.h"
 #include "swarm/consensus.h"
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/ca.pb.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/ca.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tls/self_signed.h"
 
 namespace swarm::node {
@@ -110,9 +110,9 @@ void Node::Life::Submit(const RequestPtr& request) {
   options.timeout = kSettleTimeout;
   // Unlike Then, Bind also runs while the node stops, so the request always gets an answer.
   auto answered = Bind(std::weak_ptr(loop_), weak_from_this(),
-                       [submit](const Result<Payload>& reply) { submit(reply.ok()); });
-  managers_->Local()->Call("/docker.swarmkit.v1.Control/GetNode", std::move(options),
-                           Payload::Of(std::move(get)), std::move(answered));
+                       [submit](const auto& reply) { submit(reply.ok()); });
+  CallUnary(*managers_->Local(), pb::Control::kGetNode, std::move(options), std::move(get),
+            std::move(answered));
 }
 
 Status Node::Life::CheckRequest(const MembershipRequest& request) const {
@@ -213,7 +213,7 @@ void Node::Life::WaitForRequest(const Status& why) {
 // A manager that is about to leave has itself demoted first. Otherwise the other managers would go
 // on counting it for their majority. If the demotion succeeds, StandBy sends the event kDemoted.
 void Node::Life::Demote() {
-  const auto updated = [this](const Result<Payload>& reply) {
+  const auto updated = [this](const Result<std::shared_ptr<const pb::UpdateNodeResponse>>& reply) {
     // Retry: the managers are still updating the object of a node that has just joined.
     if (reply.status().cause() == Cause::kSequenceConflict) return Demote();
     if (!reply.ok()) GiveUpDemotion(reply.status());
@@ -221,18 +221,18 @@ void Node::Life::Demote() {
   if (!state_.stepping_down || role_.phase != RolePhase::kManaging) return;
   pb::GetNodeRequest get;
   get.set_node_id(identity_.node_id);
-  CallUnary<pb::GetNodeResponse>(
-      *managers_->Local(), "/docker.swarmkit.v1.Control/GetNode", {}, std::move(get),
-      Then([this, updated](const Result<std::shared_ptr<const pb::GetNodeResponse>>& got) {
-        if (!got.ok() || role_.phase != RolePhase::kManaging) return GiveUpDemotion(got.status());
-        pb::UpdateNodeRequest update;
-        update.set_node_id(identity_.node_id);
-        *update.mutable_node_version() = (*got)->node().meta().version();
-        *update.mutable_spec() = (*got)->node().spec();
-        update.mutable_spec()->set_desired_role(pb::WORKER);
-        managers_->Local()->Call("/docker.swarmkit.v1.Control/UpdateNode", {},
-                                 Payload::Of(std::move(update)), Then(updated));
-      }));
+  CallUnary(*managers_->Local(), pb::Control::kGetNode, {}, std::move(get),
+            Then([this, updated](const Result<std::shared_ptr<const pb::GetNodeResponse>>& got) {
+              if (!got.ok() || role_.phase != RolePhase::kManaging)
+                return GiveUpDemotion(got.status());
+              pb::UpdateNodeRequest update;
+              update.set_node_id(identity_.node_id);
+              *update.mutable_node_version() = (*got)->node().meta().version();
+              *update.mutable_spec() = (*got)->node().spec();
+              update.mutable_spec()->set_desired_role(pb::WORKER);
+              CallUnary(*managers_->Local(), pb::Control::kUpdateNode, {}, std::move(update),
+                        Then(updated));
+            }));
 }
 
 void Node::Life::CallManagerAt(const std::string& address, std::string_view method, Payload request,
@@ -271,7 +271,7 @@ void Node::Life::UseNewAddress(const RequestPtr& request) {
   pb::NodeCertificateStatusRequest question;
   question.set_node_id(identity_.node_id);
   CallManagerAt(
-      address, "/docker.swarmkit.v1.NodeCA/NodeCertificateStatus", Payload::Of(std::move(question)),
+      address, pb::NodeCA::kNodeCertificateStatus.path, Payload::Of(std::move(question)),
       kSettleTimeout, Then([this, address, refuse](const Status& status) {
         if (status.code() == Code::kNotFound) {
           return refuse(
@@ -308,8 +308,8 @@ void Node::Life::Withdraw(Function<void()> next) {
     }
     next();
   };
-  CallManagerAt(config_.join.address, "/docker.swarmkit.v1.Control/RemoveNode",
-                Payload::Of(std::move(remove)), kSettleTimeout, std::move(removed));
+  CallManagerAt(config_.join.address, pb::Control::kRemoveNode.path, Payload::Of(std::move(remove)),
+                kSettleTimeout, std::move(removed));
 }
 
 // The node leaves even though the demotion has failed, because the user asked for that.

@@ -5,12 +5,12 @@
 
 #include "node/addresses.h"
 #include "swarm/call_filter.h"
-#include "swarmd/v1/membership.pb.h"
+#include "swarmd/v1/membership.calls.h"
 
 namespace swarm::node {
 namespace {
 
-constexpr std::string_view kMembershipPrefix = "/swarmd.v1.Membership/";
+constexpr std::string_view kMembershipPrefix = swarmd::v1::Membership::kPathPrefix;
 
 swarmd::v1::MembershipResponse::State StateOnWire(Standing standing) {
   using Response = swarmd::v1::MembershipResponse;
@@ -81,41 +81,42 @@ void MembershipService::ServeStream(const ServerStreamPtr& stream) {
 Status MembershipService::Serve(std::string_view method, const Payload& request,
                                 UnaryReply& reply) {
   if (stopping_) return NodeStopping();
-  if (method == "GetMembership") {
+  if (method == swarmd::v1::Membership::kGetMembership.name()) {
     Respond(std::move(reply))(Status::Ok());
     return {};
   }
-  if (method == "CheckMachine") {
+  if (method == swarmd::v1::Membership::kCheckMachine.name()) {
     SWARM_ASSIGN_OR_RETURN(const auto check, request.As<swarmd::v1::CheckMachineRequest>());
     check_machine_(check->clock(), std::move(reply));
     return {};
   }
-  if (method == "LeaveCluster") {
+  if (method == swarmd::v1::Membership::kLeaveCluster.name()) {
     SWARM_ASSIGN_OR_RETURN(const auto leave, request.As<swarmd::v1::LeaveClusterRequest>());
     return Leave(leave->force(), reply);
   }
   MembershipRequest change{MembershipRequest::kStepDown};
-  if (method == "InitCluster" || method == "RecoverCluster") {
+  if (method == swarmd::v1::Membership::kInitCluster.name() ||
+      method == swarmd::v1::Membership::kRecoverCluster.name()) {
     SWARM_ASSIGN_OR_RETURN(const auto init, request.As<swarmd::v1::InitClusterRequest>());
     change.kind =
         init->force_new_cluster() ? MembershipRequest::kForceNewCluster : MembershipRequest::kInit;
     change.options = *init;
-    if (init->has_from() != (method == "RecoverCluster") ||
+    if (init->has_from() != (method == swarmd::v1::Membership::kRecoverCluster.name()) ||
         (init->has_from() && init->force_new_cluster()))
       return {Code::kInvalidArgument,
               "only RecoverCluster accepts a repository, and it cannot force a new cluster"};
-  } else if (method == "JoinCluster") {
+  } else if (method == swarmd::v1::Membership::kJoinCluster.name()) {
     SWARM_ASSIGN_OR_RETURN(const auto join, request.As<swarmd::v1::JoinClusterRequest>());
     if (join->address().empty())
       return {Code::kInvalidArgument, "name the address of a manager to join"};
     change = {MembershipRequest::kJoin, nullptr, join->address(), join->token()};
     change.options.set_advertise_address(join->advertise_address());
     *change.options.mutable_node() = join->node();
-  } else if (method == "UnlockManager") {
+  } else if (method == swarmd::v1::Membership::kUnlockManager.name()) {
     SWARM_ASSIGN_OR_RETURN(const auto unlock, request.As<swarmd::v1::UnlockManagerRequest>());
     if (unlock->key().empty()) return {Code::kInvalidArgument, "give the unlock key, SWMKEY-1-..."};
     change = {MembershipRequest::kUnlock, nullptr, "", unlock->key()};
-  } else if (method != "StepDown") {
+  } else if (method != swarmd::v1::Membership::kStepDown.name()) {
     return {Code::kUnimplemented,
             "unknown method " + std::string(method) + " for service swarmd.v1.Membership"};
   }

@@ -55,6 +55,7 @@ struct NodeSetup {
   std::shared_ptr<KeptSockets> kept_sockets;
   // Finds the plugins of guests (swarm/guests.h); null: there can be none.
   config::FindPlugin guest_plugins = nullptr;
+  config::StandardSet guest_standard;  // completes the guests' configurations
   // What guests run on; null: the node's.
   Runtime* guest_runtime = nullptr;
   // What operators watch; outlives the node.

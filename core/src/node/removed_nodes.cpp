@@ -18,7 +18,7 @@ RemovedNodes::RemovedNodes(Store& store, Loop& loop, rpc::RouterImpl& router, Li
       store.ReadAndWatch({{Table::kCluster}}, loop, [this](const CommitPtr& commit) {
         for (const Event& event : commit->events) {
           if (event.table != Table::kCluster || event.change == Change::kRemove) continue;
-          Follow(static_cast<const pb::Cluster&>(*event.object));
+          Follow(*event.As<pb::Cluster>());
         }
       });
   subscription_ = std::move(subscription);

@@ -8,7 +8,8 @@
 #include "node/life.h"
 #include "rpc/method_table.h"
 #include "swarm/consensus.h"
-#include "swarmkit/v1/dispatcher.pb.h"
+#include "swarm/rpc_typed.h"
+#include "swarmkit/v1/dispatcher.calls.h"
 
 namespace swarm::node {
 namespace {
@@ -69,9 +70,9 @@ void Node::Life::CheckLeaderInSafeMode() {
   if (host_->manager().FindAs<Consensus>(kConsensusRole)->Leader().self) return check_later();
   CallOptions options;
   options.timeout = kLeaderCheckTimeout;
-  managers_->Local()->Call(
-      "/docker.swarmkit.v1.Dispatcher/Heartbeat", std::move(options),
-      Payload::Of(pb::HeartbeatRequest()), Then([this, check_later](const Result<Payload>& reply) {
+  CallUnary(
+      *managers_->Local(), pb::Dispatcher::kHeartbeat, std::move(options), pb::HeartbeatRequest(),
+      Then([this, check_later](const auto& reply) {
         // A dispatcher answers a heartbeat without a session with NotFound or InvalidArgument. Any
         // other code does not show that the leader runs a dispatcher.
         const Code code = reply.status().code();

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "rpc/method_table.h"
-#include "sdk/v1/commands.pb.h"
+#include "sdk/v1/commands.calls.h"
 #include "swarm/rpc_typed.h"
 
 namespace swarm::rpc {
@@ -34,10 +34,7 @@ std::unique_ptr<Registration> ServeCommands(Router& router) {
     }
     reply(Payload::Of(std::move(response)));
   };
-  return router
-      .Register("/swarm.sdk.Commands/ListCommands",
-                MakeUnaryHandler<sdk::ListCommandsRequest>(list))
-      .value();
+  return RegisterMethod(router, sdk::Commands::kListCommands, list).value();
 }
 
 }  // namespace swarm::rpc

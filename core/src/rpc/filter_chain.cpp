@@ -51,8 +51,8 @@ class FilterChain::Step final : public UnaryHandler, public StreamHandler {
   static Status Undecided() {
     return {Code::kUnavailable,
             "this node accepts no grants now: it is not a manager, it is starting or stopping, or "
-            "its YAML file leaves the plugin access out of plugins.components\nhint: ask another "
-            "manager",
+            "its YAML file leaves the plugin for grants out of plugins.components\nhint: ask "
+            "another manager",
             Cause::kNotManager};
   }
 

@@ -4,18 +4,18 @@ swarm_add_library(swarm_spec
   SOURCES src/defaults.cpp src/payload_version.cpp src/up_to_date.cpp src/version.cpp src/warnings.cpp
           src/placement.cpp src/volumes.cpp src/generic_resources.cpp src/tmpfs.cpp src/logins.cpp
           src/limits.cpp src/server.cpp src/validation.cpp
-          src/label_table.cpp src/label_warnings.cpp src/releases.cpp src/image_pins.cpp
+          src/label_warnings.cpp src/releases.cpp src/image_pins.cpp
           src/removed_objects.cpp
-  LINK swarm_base swarm_constraint swarm_reasons OpenSSL::Crypto)
-target_link_libraries(swarm_spec PRIVATE swarm_consensus swarm_domains swarm_mesh swarm_registry)
+  LINK swarm_base swarm_constraint swarm_conditions swarm_model OpenSSL::Crypto)
+target_link_libraries(swarm_spec PRIVATE swarm_domains swarm_mesh swarm_registry)
 # Only those who use logins get the registry's code into their programs.
 swarm_compile_alone(swarm_spec src/logins.cpp)
 # The allocator needs only this.
 swarm_compile_alone(swarm_spec src/limits.cpp)
 # Only the control API and swarmctl need this.
 swarm_compile_alone(swarm_spec src/validation.cpp)
-# Only the control API and its clients need these.
-swarm_compile_apart(swarm_spec src/label_table.cpp src/label_warnings.cpp)
+# Only the control API and its clients need this.
+swarm_compile_alone(swarm_spec src/label_warnings.cpp)
 # Workers need only these.
 swarm_compile_apart(swarm_spec src/generic_resources.cpp src/tmpfs.cpp)
 if(SWARM_TESTS)

@@ -10,7 +10,6 @@ swarm_add_library(swarm_image_store
   LINK swarm_base swarm_registry)
 
 # A program of its own, so that a node's process parses no archive.
-pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
 add_executable(swarm-unpack
@@ -18,7 +17,7 @@ add_executable(swarm-unpack
   helper/pack.cpp helper/progress.cpp helper/system.cpp)
 target_include_directories(swarm-unpack PRIVATE src)
 target_link_libraries(swarm-unpack
-  PRIVATE PkgConfig::archive PkgConfig::isal PkgConfig::zstd OpenSSL::Crypto swarm_basics swarm_warnings)
+  PRIVATE swarm_tar PkgConfig::isal PkgConfig::zstd OpenSSL::Crypto swarm_basics swarm_warnings)
 install(TARGETS swarm-unpack RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(swarm_image_store swarm-unpack)
 
@@ -27,7 +26,7 @@ if(SWARM_TESTS)
   add_library(swarm_test_images STATIC tests/image_builder.cpp)
   target_include_directories(swarm_test_images PUBLIC tests PRIVATE src)
   target_link_libraries(swarm_test_images
-    PRIVATE swarm::core swarm_basics PkgConfig::archive OpenSSL::Crypto swarm_warnings)
+    PRIVATE swarm::core swarm_basics swarm_tar OpenSSL::Crypto swarm_warnings)
   swarm_add_test(image_store_test LABEL unit TSAN WAITS
     SOURCES tests/archives_test.cpp tests/collection_test.cpp tests/formats_test.cpp
             tests/pull_test.cpp tests/unpack_test.cpp tests/workers_test.cpp

@@ -21,15 +21,13 @@ swarm_add_library(swarm_supervisor
           src/task_access.cpp src/usage.cpp src/volume_folders.cpp src/watchdog.cpp src/setup_options.cpp
           src/log_driver.cpp src/image_defaults.cpp
   LINK swarm_supervisor_plan swarm_base swarm_conditions swarm_spec swarm_privileges swarm_task_io swarm_disk_volumes
-       swarm_attachment swarm_reasons swarm_slots swarm_jobs swarm_images_role swarm_task_output swarm_template re2::re2)
+       swarm_attachment swarm_model swarm_slots swarm_jobs swarm_images_role swarm_task_output swarm_template re2::re2)
 # swarmctl needs only these, to check a service as a node does.
 swarm_compile_alone(swarm_supervisor src/log_driver.cpp src/machine.cpp src/setup_identity.cpp src/setup_options.cpp)
 
 # A program of its own, so that neither swarmd nor the supervisors parse an archive.
-pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 add_executable(swarm-copy copy/pack.cpp copy/swarm_copy.cpp copy/unpack.cpp)
-target_include_directories(swarm-copy PRIVATE ${PROJECT_SOURCE_DIR}/core/include)
-target_link_libraries(swarm-copy PRIVATE swarm_supervisor_plan PkgConfig::archive swarm_warnings)
+target_link_libraries(swarm-copy PRIVATE swarm_supervisor_plan swarm_tar swarm_warnings)
 install(TARGETS swarm-copy RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 # The rig and the fixture of both executors' tests.

@@ -4,10 +4,12 @@
 #include <google/protobuf/text_format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <map>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -17,10 +19,10 @@
 #include "base/strings.h"
 #include "domains/label.h"
 #include "grant_table.h"
+#include "label_rights.h"
+#include "model/service.h"
 #include "mount_options/tmpfs.h"
 #include "owner_table.h"
-#include "privileges/labels.h"
-#include "service/labels.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::access {
@@ -34,34 +36,11 @@ using google::protobuf::Message;
 bool MatchesAnyWord(std::string_view words, std::string_view text) {
   while (!words.empty()) {
     const std::size_t end = std::min(words.find(' '), words.size());
-    if (services::CoversLabel(words.substr(0, end), text)) return true;
+    if (option::Declaration{.key = words.substr(0, end)}.Covers(text)) return true;
     words.remove_prefix(std::min(end + 1, words.size()));
   }
   return false;
 }
-
-// The reserved labels that a deployer may set. Labels that only swarmd writes are not listed, so
-// they are refused.
-constexpr std::string_view kServiceLabels =
-    "swarm.publish-address swarm.network-mode swarm.may-complete swarm.volumes swarm.schedule "
-    "swarm.schedule.zone swarm.schedule.overlap swarm.schedule.missed swarm.rebalance "
-    "swarm.schedule.on-deploy swarm.may-start-unhealthy swarm.check-ports "
-    "swarm.autoscale.min swarm.autoscale.max swarm.autoscale.cpu swarm.autoscale.memory "
-    "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
-    "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of swarm.pre-start "
-    "swarm.backup.schedule swarm.backup.keep swarm.backup.max-pause swarm.backup.check-timeout "
-    "swarm.backup.dump-path swarm.executor.migrated "
-    "swarm.project-node swarm.domain. swarm.backup com.docker.swarm.constraints "
-    "com.docker.swarm.affinities com.docker.swarm.whitelists "
-    // CheckReach, CheckNearLabel and CheckDomains check the labels below.
-    "swarm.executor swarm.privileged swarm.devices swarm.gpus swarm.docker-socket "
-    "swarm.volumes.near swarm.domain swarm.backup.dump swarm.backup.check";
-// These labels are not allowed by default. swarm.autoscale.query would let a deployer use the
-// autoscaler to read metrics that the deployer may not see.
-constexpr std::string_view kAdminLabels = "swarm.autoscale.query";
-// CheckVersionLabels checks the last two labels.
-constexpr std::string_view kPayloadLabels =
-    "swarm.certificate swarm.project-file swarm.version-of swarm.version-deployed";
 
 using VolumeDrivers = std::vector<std::pair<std::string, pb::Driver>>;  // by Owner::name
 
@@ -105,50 +84,38 @@ struct RefusedValues {
 
 constexpr const char* kLeaveOut = "leave it out, or ask an administrator to set it";
 
-// Returns whether a permission can allow this reserved label. No permission allows the labels that
-// swarmd writes and trusts.
-bool CanBePermitted(const std::string& label) {
-  const bool is_ours = std::ranges::any_of(services::OwnLabels(), [&label](const auto& own) {
-    return services::CoversLabel(own.key, label);
-  });
-  return label.starts_with("swarm.") && (MatchesAnyWord(kAdminLabels, label) || !is_ours);
-}
-
-void CheckReservedLabels(const google::protobuf::Map<std::string, std::string>& labels,
-                         std::string_view allowed, RefusedValues& out) {
+void CheckReservedLabels(const option::Labels& labels, LabelledObject object, RefusedValues& out) {
   for (const auto& [key, value] : labels) {
-    if (!MatchesAnyWord("swarm. com.docker.swarm.", key) || MatchesAnyWord(allowed, key)) continue;
-    if (allowed == kServiceLabels && CanBePermitted(key)) {
+    const std::optional<option::Needs> needs = NeedsOfLabel(key, object);
+    if (!needs) {
+      out.Refuse(key, value, std::string("check its spelling, ") + kLeaveOut);
+    } else if (needs == option::Needs::kExecPermission) {
+      out.RequirePermission({privileges::Kind::kExec, ""}, value, key);
+    } else if (needs == option::Needs::kLabelPermission) {
       out.RequirePermission({privileges::Kind::kLabel, key}, value, key,
                             "check its spelling, leave it out, or ");
-    } else {
-      out.Refuse(key, value, std::string("check its spelling, ") + kLeaveOut);
     }
   }
 }
 
 void CheckObjectLabels(const pb::Annotations& object, RefusedValues& out) {
-  const auto* kind = out.root.GetDescriptor();
-  if (kind == pb::NetworkSpec::descriptor()) return CheckReservedLabels(object.labels(), "", out);
-  // A dump command runs in the live task, so it needs the permission `exec`.
-  if (const auto dump = object.labels().find("swarm.backup.dump"); dump != object.labels().end())
-    out.RequirePermission({privileges::Kind::kExec, ""}, dump->second, dump->first);
-  CheckReservedLabels(object.labels(),
-                      kind == pb::ServiceSpec::descriptor() ? kServiceLabels : kPayloadLabels, out);
+  const auto* root = out.root.GetDescriptor();
+  LabelledObject kind = LabelledObject::kPayload;
+  if (root == pb::ServiceSpec::descriptor()) kind = LabelledObject::kService;
+  if (root == pb::NetworkSpec::descriptor()) kind = LabelledObject::kNetwork;
+  CheckReservedLabels(object.labels(), kind, out);
 }
 
 void CheckContainerLabels(const pb::ContainerSpec& container, RefusedValues& out) {
-  CheckReservedLabels(container.labels(), kServiceLabels, out);
+  CheckReservedLabels(container.labels(), LabelledObject::kContainer, out);
 }
 
 // Refuses reserved labels and the label of another team's stack, because nodes and the leader
 // identify the owner of a volume by its labels.
 void CheckVolumeLabels(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
-  CheckReservedLabels(volume.labels(), "", out);
-  const auto stack = volume.labels().find(kStackLabel);
-  if (stack != volume.labels().end() && !out.from.caller.Sees(stack->second)) {
-    out.Refuse(kStackLabel, stack->second, "name one of your own stacks");
-  }
+  CheckReservedLabels(volume.labels(), LabelledObject::kVolume, out);
+  if (out.from.NamesForeignStack(volume.labels()))
+    out.Refuse(kStackLabel, model::StackOf(volume.labels()), "name one of your own stacks");
 }
 
 // Returns the permission that the driver needs if it mounts a network share. A share is mounted
@@ -207,7 +174,9 @@ VolumeDrivers DriversOfVolumes(const Viewpoint& from) {
   for (const auto& service : *services) {
     const pb::Annotations& annotations = service->spec().annotations();
     if (!from.Owns(annotations)) continue;
-    for (const pb::Mount& mount : service->spec().task().container().mounts()) {
+    for (const model::Mount& one : model::Of(*service).Mounts()) {
+      // Rights are compared by what the user wrote, so the driver's name is not normalised.
+      const pb::Mount& mount = one.spec();
       const pb::Driver& driver = mount.volume_options().driver_config();
       if (mount.type() != pb::Mount::VOLUME || driver.options().empty()) continue;
       all.emplace_back(VolumeNameOf(mount.source(), annotations.name()), driver);
@@ -259,9 +228,9 @@ void CheckOomScore(const pb::ContainerSpec& container, RefusedValues& out) {
 }
 
 void CheckGracePeriod(const pb::ContainerSpec& container, RefusedValues& out) {
-  constexpr int kDay = 24 * 3600;
-  const auto seconds = container.stop_grace_period().seconds();
-  if (seconds > kDay) out.Refuse("", std::to_string(seconds), "use at most 24h");
+  const auto grace = std::chrono::floor<std::chrono::seconds>(model::GraceOf(container));
+  if (grace > std::chrono::days(1))
+    out.Refuse("", std::to_string(grace.count()), "use at most 24h");
 }
 
 void CheckUlimits(const pb::ContainerSpec& container, RefusedValues& out) {
@@ -368,10 +337,9 @@ void CheckPublishedPort(const pb::PortConfig& port, RefusedValues& out) {
   // The publish mode and the address label decide where the port is open, so they are part of the
   // value.
   std::string where = std::to_string(port.protocol()) + " " + std::to_string(port.publish_mode());
-  const std::string label(privileges::kPublishAddressLabel);
   for (const auto* labels :
        {&out.service().annotations().labels(), &out.service().task().container().labels()}) {
-    if (labels->contains(label)) where.append(" ").append(labels->at(label));
+    if (const auto* address = option::kPublishAddress.TextIn(*labels)) where += " " + *address;
   }
   if (number != "0" && MatchesAnyWord(PortsOfCluster(port.protocol(), *out.from.view), number)) {
     out.Refuse(number, where, "the cluster itself uses this port; publish another one");
@@ -628,12 +596,6 @@ void Walk(const Message& message, const std::string& prefix, RefusedValues& out)
 
 bool IsListed(const google::protobuf::FieldDescriptor& field) {
   return field_table::RowOf(field) != nullptr;
-}
-
-bool IsListedLabel(std::string_view label) {
-  using namespace field_table;
-  return MatchesAnyWord(kServiceLabels, label) || MatchesAnyWord(kAdminLabels, label) ||
-         MatchesAnyWord(kPayloadLabels, label);
 }
 
 Status CheckFields(const Viewpoint& from, const std::string& subject,

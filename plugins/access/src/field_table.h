@@ -4,14 +4,12 @@
 #include <google/protobuf/message.h>
 
 #include <string>
-#include <string_view>
 
 #include "visibility.h"
 
 namespace swarm::access {
 
 bool IsListed(const google::protobuf::FieldDescriptor& field);
-bool IsListedLabel(std::string_view label);
 
 // Returns PermissionDenied, with the field and a remedy, if `spec` sets a field that a deployer may
 // not set. `spec` belongs to a service, network, secret or config, which `subject` names. Values

@@ -16,7 +16,8 @@
 #include "swarm/rpc_typed.h"
 #include "swarm/store_errors.h"
 #include "swarm/times.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmd/v1/grants.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::access {
 namespace {
@@ -123,8 +124,8 @@ GrantService::GrantService(Runtime& runtime, std::shared_ptr<Loop> loop,
       own_channel_(std::move(own)),
       streams_(std::move(streams)) {}
 
-template <class Request>
-Status GrantService::Serve(Router& router, const std::string& method,
+template <class Request, class Response>
+Status GrantService::Serve(Router& router, UnaryMethod<Request, Response> method,
                            Status (GrantService::*serve)(const CallPtr&, const Request&)) {
   const auto handle = [this, serve](const CallContextPtr& context,
                                     const std::shared_ptr<const Request>& request,
@@ -132,21 +133,19 @@ Status GrantService::Serve(Router& router, const std::string& method,
     const auto call = std::make_shared<Call>(Call{CallerOf(*context), std::move(reply)});
     if (const Status bad = (this->*serve)(call, *request); !bad.ok()) call->reply(bad);
   };
-  SWARM_ASSIGN_OR_RETURN(
-      auto registration,
-      router.Register("/swarmd.v1.Grants/" + method,
-                      MakeUnaryHandler<Request>(Bind(loop_, weak_from_this(), handle))));
+  SWARM_ASSIGN_OR_RETURN(auto registration,
+                         RegisterMethod(router, method, Bind(loop_, weak_from_this(), handle)));
   registrations_.push_back(std::move(registration));
   return Status::Ok();
 }
 
 Status GrantService::Register(Router& router) {
-  SWARM_RETURN_IF_ERROR(Serve(router, "CreateGrant", &GrantService::Create));
-  SWARM_RETURN_IF_ERROR(Serve(router, "ListGrants", &GrantService::List));
-  SWARM_RETURN_IF_ERROR(Serve(router, "GetGrant", &GrantService::Get));
-  SWARM_RETURN_IF_ERROR(Serve(router, "UpdateGrant", &GrantService::Update));
-  SWARM_RETURN_IF_ERROR(Serve(router, "RenewGrant", &GrantService::Renew));
-  return Serve(router, "RevokeGrant", &GrantService::Revoke);
+  SWARM_RETURN_IF_ERROR(Serve(router, api::Grants::kCreateGrant, &GrantService::Create));
+  SWARM_RETURN_IF_ERROR(Serve(router, api::Grants::kListGrants, &GrantService::List));
+  SWARM_RETURN_IF_ERROR(Serve(router, api::Grants::kGetGrant, &GrantService::Get));
+  SWARM_RETURN_IF_ERROR(Serve(router, api::Grants::kUpdateGrant, &GrantService::Update));
+  SWARM_RETURN_IF_ERROR(Serve(router, api::Grants::kRenewGrant, &GrantService::Renew));
+  return Serve(router, api::Grants::kRevokeGrant, &GrantService::Revoke);
 }
 
 void GrantService::Stop() {
@@ -183,7 +182,7 @@ Status GrantService::Create(const CallPtr& call, const api::CreateGrantRequest& 
   pb::CreateExtensionRequest extension;
   extension.mutable_annotations()->set_name(kGrantKind);
   extension.set_description("Access for people and jobs: see `swarmctl access`.");
-  Ask(call, "CreateExtension", Payload::Of(std::move(extension)),
+  Ask(call, pb::Control::kCreateExtension.path, Payload::Of(std::move(extension)),
       [this, call, grant, answer](const Result<Payload>& made) {
         if (!made.ok() && made.status().code() != Code::kAlreadyExists) return call->reply(made);
         Save(call, grant, answer);
@@ -233,7 +232,7 @@ void GrantService::Save(const CallPtr& call, const api::Grant& grant, const Payl
   request.mutable_annotations()->set_name(ResourceName(grant.name()));
   request.set_kind(kGrantKind);
   request.mutable_payload()->PackFrom(grant);
-  Ask(call, "CreateResource", Payload::Of(std::move(request)),
+  Ask(call, pb::Control::kCreateResource.path, Payload::Of(std::move(request)),
       [this, call, name = grant.name(), answer](const Result<Payload>& made) {
         if (made.status().code() == Code::kAlreadyExists)
           return call->reply(GrantExistsError(name));
@@ -261,7 +260,7 @@ Status GrantService::List(const CallPtr& call, const api::ListGrantsRequest& /*r
     }
     return Payload::Of(std::move(response));
   };
-  Ask(call, "ListResources", Payload::Of(std::move(list)),
+  Ask(call, pb::Control::kListResources.path, Payload::Of(std::move(list)),
       [call, answer](const Result<Payload>& listed) { call->reply(answer(listed)); });
   return Status::Ok();
 }
@@ -340,7 +339,7 @@ Status GrantService::Change(const CallPtr& call, const std::string& name, const 
     const auto now = objects.Get<pb::Resource>(id);
     return now && now->meta().version().index() > old;
   };
-  Ask(call, "UpdateResource", Payload::Of(std::move(update)),
+  Ask(call, pb::Control::kUpdateResource.path, Payload::Of(std::move(update)),
       [this, call, name, edit, stored, answer](const Result<Payload>& written) {
         if (written.ok()) return AnswerWhenStored(call, stored, answer);
         // On a conflict, another administrator wrote first. Retry on top of that change.
@@ -365,7 +364,7 @@ void GrantService::AskForGrant(const CallPtr& call, const std::string& name,
                                Function<void(const pb::Resource&)> found) {
   pb::ListResourcesRequest list;
   list.mutable_filters()->add_names(ResourceName(name));
-  Ask(call, "ListResources", Payload::Of(std::move(list)),
+  Ask(call, pb::Control::kListResources.path, Payload::Of(std::move(list)),
       [call, name, found = std::move(found)](const Result<Payload>& listed) mutable {
         if (!listed.ok()) return call->reply(listed);
         const auto answer = listed->As<pb::ListResourcesResponse>();
@@ -381,7 +380,7 @@ void GrantService::Remove(const CallPtr& call, const pb::Resource& resource,
                           const std::string& name) {
   pb::RemoveResourceRequest request;
   request.set_resource_id(resource.id());
-  Ask(call, "RemoveResource", Payload::Of(std::move(request)),
+  Ask(call, pb::Control::kRemoveResource.path, Payload::Of(std::move(request)),
       [this, call, name](const Result<Payload>& removed) {
         if (removed.status().code() == Code::kNotFound) return call->reply(NoSuchGrantError(name));
         if (!removed.ok()) return call->reply(removed);
@@ -396,8 +395,8 @@ void GrantService::Ask(const CallPtr& call, const std::string& method, Payload r
   CallOptions options;
   options.timeout = kWriteTimeout;
   NameCaller(call->caller, &options.metadata);
-  own_channel_->Call("/docker.swarmkit.v1.Control/" + method, std::move(options),
-                     std::move(request), Bind(loop_, weak_from_this(), std::move(done)));
+  own_channel_->Call(method, std::move(options), std::move(request),
+                     Bind(loop_, weak_from_this(), std::move(done)));
 }
 
 // Delays the answer until this manager's store has the change, so that the client's next call sees

@@ -9,6 +9,7 @@
 
 #include "grant_table.h"
 #include "stream_quota.h"
+#include "swarm/method.h"
 #include "swarm/rpc.h"
 
 namespace swarm::access {
@@ -32,8 +33,8 @@ class GrantService : public std::enable_shared_from_this<GrantService> {
   };
   using CallPtr = std::shared_ptr<Call>;
 
-  template <class Request>
-  Status Serve(Router& router, const std::string& method,
+  template <class Request, class Response>
+  Status Serve(Router& router, UnaryMethod<Request, Response> method,
                Status (GrantService::*serve)(const CallPtr&, const Request&));
   // Each of these methods answers the call, unless it returns an error.
   Status Create(const CallPtr& call, const api::CreateGrantRequest& request);

@@ -34,7 +34,7 @@ std::optional<Role> RoleOf(const api::Grant& grant) {
 
 bool ConcernsGrants(const Event& event) {
   if (event.table != Table::kResource) return event.table == Table::kCluster;
-  return static_cast<const pb::Resource&>(*event.object).kind() == kGrantKind;
+  return event.As<pb::Resource>()->kind() == kGrantKind;
 }
 
 Status NotManagerError() {

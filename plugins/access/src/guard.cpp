@@ -7,26 +7,29 @@
 #include "quota.h"
 #include "request_checks.h"
 #include "swarm/bind.h"
-#include "swarmd/v1/images.pb.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmd/v1/deployments.calls.h"
+#include "swarmd/v1/images.calls.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmd/v1/task_streams.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::access {
 namespace {
 
 constexpr std::size_t kMaxFetches = 200;
-constexpr std::string_view kCreateService = "/docker.swarmkit.v1.Control/CreateService";
-constexpr std::string_view kUpdateService = "/docker.swarmkit.v1.Control/UpdateService";
 
-bool EntersTask(std::string_view method) { return method.starts_with("/swarmd.v1.TaskStreams/"); }
+bool EntersTask(std::string_view method) {
+  return method.starts_with(api::TaskStreams::kPathPrefix);
+}
 
 // Checks the quota early. The leader repeats the check on newer data, unless it is a Docker Engine.
 Status CheckQuotaOf(std::string_view method, Lookups& lookups, const Payload& request) {
   const Viewpoint& from = lookups.from;
-  if (method == kCreateService) {
+  if (method == pb::Control::kCreateService.path) {
     SWARM_ASSIGN_OR_RETURN(const auto create, request.As<pb::CreateServiceRequest>());
     return CheckQuota(from.caller, *from.view, create->spec());
   }
-  if (method != kUpdateService) return Status::Ok();
+  if (method != pb::Control::kUpdateService.path) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto update, request.As<pb::UpdateServiceRequest>());
   const auto service = lookups.Current<pb::Service>(update->service_id());
   const bool back = service && update->rollback() == pb::UpdateServiceRequest::PREVIOUS;
@@ -134,13 +137,13 @@ void Guard::ApplyStreamLimits(const Permit& permit, const std::shared_ptr<Admitt
   if (!view.ok()) return done(view.status());
   const auto grant = FindGrant(**view, permit.caller.name);
   if (!grant) return done(Status::Ok());  // just revoked, which aborts the stream
-  if (EntersTask(permit.method) || permit.method.starts_with("/swarmd.v1.LocalVolumes/")) {
+  if (EntersTask(permit.method) || permit.method.starts_with(api::LocalVolumes::kPathPrefix)) {
     auto counter = streams_->Open(*grant);
     if (counter.ok()) stream->count = *counter;
     return done(counter.status());
   }
   const auto limit = LimitOf(*grant, kImages);
-  if (!limit || permit.method != "/swarmd.v1.Images/LoadImages") return done(Status::Ok());
+  if (!limit || permit.method != api::Images::kLoadImages.path) return done(Status::Ok());
   const auto piece = first.As<api::LoadImagesRequest>();
   if (!piece.ok()) return done(piece.status());
   MeasureImages(*own_channel_, {permit.caller, &policy_, *view}, (*piece)->name(),
@@ -214,10 +217,11 @@ void Guard::Unary(CallContextPtr context, Payload request, UnaryReply reply,
   };
   loop_->Post([this, permit, inspect = std::move(inspect)]() mutable {
     // A validation takes long, so it has its own queue and does not delay the grant's writes.
-    if (permit->method.starts_with("/swarmd.v1.Deployments/")) {
+    if (permit->method.starts_with(api::Deployments::kPathPrefix)) {
       return RunSerialized(permit->caller.name + " validates", std::move(inspect));
     }
-    if (permit->method != kCreateService && permit->method != kUpdateService) {
+    if (permit->method != pb::Control::kCreateService.path &&
+        permit->method != pb::Control::kUpdateService.path) {
       return inspect(nullptr);
     }
     // Serialize the grant's writes. Concurrent calls would each count on the same unused quota.

@@ -10,6 +10,7 @@
 #include "swarm/admission.h"
 #include "swarm/gateway.h"
 #include "swarm/provides.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::access {
 namespace {
@@ -40,7 +41,7 @@ class QuotaAdmission final : public Provides<Admission> {
     // Check only the calls of the control API. The guard has already counted the writes of other
     // calls, such as validations.
     if (request.caller == nullptr || request.objects == nullptr ||
-        !request.caller->method().starts_with("/docker.swarmkit.v1.Control/")) {
+        !request.caller->method().starts_with(pb::Control::kPathPrefix)) {
       return Status::Ok();
     }
     return CheckQuota(CallerOf(*request.caller), *request.objects, request.spec);

@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::access {
 namespace {
@@ -11,21 +11,20 @@ namespace {
 constexpr Duration kFetchTimeout = std::chrono::seconds(30);
 
 template <class Request, class Response, class Object>
-void Get(Channel& own, const std::string& method, std::string* (Request::*id_field)(),
+void Get(Channel& own, UnaryMethod<Request, Response> method, std::string* (Request::*id_field)(),
          const std::string& id, const Object& (Response::*object)() const,
          Function<void(Result<MessagePtr>)> done) {
   Request request;
   *(request.*id_field)() = id;
   CallOptions options;
   options.timeout = kFetchTimeout;
-  CallUnary<Response>(
-      own, "/docker.swarmkit.v1.Control/" + method, std::move(options), std::move(request),
-      [object,
-       done = std::move(done)](const Result<std::shared_ptr<const Response>>& answer) mutable {
-        if (answer.status().code() == Code::kNotFound) return done(MessagePtr());
-        if (!answer.ok()) return done(answer.status());
-        done(MessagePtr(*answer, &((**answer).*object)()));
-      });
+  CallUnary(own, method, std::move(options), std::move(request),
+            [object, done = std::move(done)](
+                const Result<std::shared_ptr<const Response>>& answer) mutable {
+              if (answer.status().code() == Code::kNotFound) return done(MessagePtr());
+              if (!answer.ok()) return done(answer.status());
+              done(MessagePtr(*answer, &((**answer).*object)()));
+            });
 }
 
 }  // namespace
@@ -35,19 +34,19 @@ void Fetch(Channel& own, const ObjectKey& key, Function<void(Result<MessagePtr>)
   if (id.empty()) return done(MessagePtr());  // the dummy key of Lookups::Yield
   switch (table) {
     case Table::kService:
-      return Get(own, "GetService", &pb::GetServiceRequest::mutable_service_id, id,
+      return Get(own, pb::Control::kGetService, &pb::GetServiceRequest::mutable_service_id, id,
                  &pb::GetServiceResponse::service, std::move(done));
     case Table::kTask:
-      return Get(own, "GetTask", &pb::GetTaskRequest::mutable_task_id, id,
+      return Get(own, pb::Control::kGetTask, &pb::GetTaskRequest::mutable_task_id, id,
                  &pb::GetTaskResponse::task, std::move(done));
     case Table::kNetwork:
-      return Get(own, "GetNetwork", &pb::GetNetworkRequest::mutable_network_id, id,
+      return Get(own, pb::Control::kGetNetwork, &pb::GetNetworkRequest::mutable_network_id, id,
                  &pb::GetNetworkResponse::network, std::move(done));
     case Table::kSecret:
-      return Get(own, "GetSecret", &pb::GetSecretRequest::mutable_secret_id, id,
+      return Get(own, pb::Control::kGetSecret, &pb::GetSecretRequest::mutable_secret_id, id,
                  &pb::GetSecretResponse::secret, std::move(done));
     case Table::kConfig:
-      return Get(own, "GetConfig", &pb::GetConfigRequest::mutable_config_id, id,
+      return Get(own, pb::Control::kGetConfig, &pb::GetConfigRequest::mutable_config_id, id,
                  &pb::GetConfigResponse::config, std::move(done));
     default:
       return done(Status(Code::kInternal, "no check needs a " + std::string(TableName(table))));

@@ -27,7 +27,7 @@ class Lookups {
     if (id.empty()) return nullptr;
     ObjectKey key{TableFor<Object>(), id};
     const auto found = fetched.find(key);
-    if (found != fetched.end()) return std::static_pointer_cast<const Object>(found->second);
+    if (found != fetched.end()) return std::dynamic_pointer_cast<const Object>(found->second);
     missing.insert(std::move(key));
     return nullptr;
   }

@@ -6,16 +6,16 @@
 
 #include "access/checks.h"
 #include "admitted_call.h"
+#include "model/service.h"
 #include "ownership.h"
 #include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
-#include "swarmd/v1/images.pb.h"
-#include "swarmd/v1/local_volumes.pb.h"
+#include "swarmd/v1/images.calls.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::access {
 namespace {
-
-const std::string kControl = "/docker.swarmkit.v1.Control/";
 
 // The owners that a request needs, and that the store lacks.
 class NewOwners {
@@ -30,8 +30,7 @@ class NewOwners {
   }
   void Add(const api::CopyLocalVolumeRequest& request) { AddVolume(request.target_name(), ""); }
   void Add(const api::CreateLocalVolumeRequest& request) {
-    const auto label = request.labels().find(kStackLabel);
-    AddVolume(request.name(), label == request.labels().end() ? "" : label->second);
+    AddVolume(request.name(), model::StackOf(request.labels()));
   }
   void Add(const api::LoadImagesRequest& request) {
     Add(names->images(),
@@ -43,10 +42,9 @@ class NewOwners {
 
  private:
   void Add(const pb::ServiceSpec& spec) {
-    for (const pb::Mount& mount : spec.task().container().mounts()) {
+    for (const model::Mount& mount : model::Of(spec).Mounts()) {
       if (!MountsVolume(mount)) continue;
-      AddVolume(VolumeNameOf(mount.source(), spec.annotations().name()),
-                StackOf(spec.annotations()));
+      AddVolume(VolumeNameOf(mount.source(), spec.annotations().name()), model::StackOf(spec));
     }
   }
   void AddVolume(const std::string& name, const std::string& stack) {
@@ -72,13 +70,13 @@ using ReadRequest = Status (*)(const Payload&, NewOwners*);
 // Returns null if the method makes no volume and no image.
 ReadRequest ReaderOf(std::string_view method) {
   constexpr std::pair<std::string_view, ReadRequest> kReaders[] = {
-      {"/docker.swarmkit.v1.Control/CreateService", Read<pb::CreateServiceRequest>},
-      {"/docker.swarmkit.v1.Control/UpdateService", Read<pb::UpdateServiceRequest>},
-      {"/swarmd.v1.LocalVolumes/CreateLocalVolume", Read<api::CreateLocalVolumeRequest>},
-      {"/swarmd.v1.LocalVolumes/RestoreLocalVolumes", Read<api::ImportLocalVolumeRequest>},
-      {"/swarmd.v1.LocalVolumes/CopyLocalVolume", Read<api::CopyLocalVolumeRequest>},
-      {"/swarmd.v1.LocalVolumes/ImportLocalVolume", Read<api::ImportLocalVolumeRequest>},
-      {"/swarmd.v1.Images/LoadImages", Read<api::LoadImagesRequest>}};
+      {pb::Control::kCreateService.path, Read<pb::CreateServiceRequest>},
+      {pb::Control::kUpdateService.path, Read<pb::UpdateServiceRequest>},
+      {api::LocalVolumes::kCreateLocalVolume.path, Read<api::CreateLocalVolumeRequest>},
+      {api::LocalVolumes::kRestoreLocalVolumes.path, Read<api::ImportLocalVolumeRequest>},
+      {api::LocalVolumes::kCopyLocalVolume.path, Read<api::CopyLocalVolumeRequest>},
+      {api::LocalVolumes::kImportLocalVolume.path, Read<api::ImportLocalVolumeRequest>},
+      {api::Images::kLoadImages.path, Read<api::LoadImagesRequest>}};
   for (const auto& [name, read] : kReaders) {
     if (name == method) return read;
   }
@@ -88,16 +86,15 @@ ReadRequest ReaderOf(std::string_view method) {
 void AskForOwner(Channel& own, const Owner& wanted, Function<void(Result<Owner>)> done) {
   pb::ListResourcesRequest list;
   list.mutable_filters()->add_names(OwnerRecordName(wanted.kind, wanted.name));
-  CallUnary<pb::ListResourcesResponse>(
-      own, kControl + "ListResources", OwnerCallOptions(), std::move(list),
-      [name = wanted.name, done = std::move(done)](
-          const Result<std::shared_ptr<const pb::ListResourcesResponse>>& listed) mutable {
-        if (!listed.ok()) return done(listed.status());
-        for (const pb::Resource& record : (*listed)->resources()) {
-          if (auto owner = OwnerIn(record)) return done(*std::move(owner));
-        }
-        done(Status(Code::kAborted, "the owner of " + name + " has just changed: try again"));
-      });
+  CallUnary(own, pb::Control::kListResources, OwnerCallOptions(), std::move(list),
+            [name = wanted.name, done = std::move(done)](
+                const Result<std::shared_ptr<const pb::ListResourcesResponse>>& listed) mutable {
+              if (!listed.ok()) return done(listed.status());
+              for (const pb::Resource& record : (*listed)->resources()) {
+                if (auto owner = OwnerIn(record)) return done(*std::move(owner));
+              }
+              done(Status(Code::kAborted, "the owner of " + name + " has just changed: try again"));
+            });
 }
 
 void CreateRecord(const std::weak_ptr<Channel>& own, const Owner& owner,
@@ -106,15 +103,15 @@ void CreateRecord(const std::weak_ptr<Channel>& own, const Owner& owner,
   if (!channel) return;
   pb::CreateResourceRequest record = NewOwnerRecord(owner);
   (*record.mutable_annotations()->mutable_labels())[kAutomaticLabel] = "true";
-  channel->Call(kControl + "CreateResource", OwnerCallOptions(), Payload::Of(std::move(record)),
-                [own, owner, done = std::move(done)](const Result<Payload>& made) mutable {
-                  if (made.ok()) return done(owner);
-                  const auto open = own.lock();
-                  if (!open || made.status().code() != Code::kAlreadyExists) {
-                    return done(made.status());
-                  }
-                  AskForOwner(*open, owner, std::move(done));
-                });
+  CallUnary(*channel, pb::Control::kCreateResource, OwnerCallOptions(), std::move(record),
+            [own, owner, done = std::move(done)](const auto& made) mutable {
+              if (made.ok()) return done(owner);
+              const auto open = own.lock();
+              if (!open || made.status().code() != Code::kAlreadyExists) {
+                return done(made.status());
+              }
+              AskForOwner(*open, owner, std::move(done));
+            });
 }
 
 }  // namespace
@@ -158,9 +155,8 @@ void StoreOwner(const std::shared_ptr<Channel>& own, const Reader& store, const 
                 Function<void(Result<Owner>)> done) {
   const auto kinds = store.Find<pb::Extension>(By::Name(kOwnerKind));
   if (kinds.ok() && !kinds->empty()) return CreateRecord(own, owner, std::move(done));
-  own->Call(kControl + "CreateExtension", OwnerCallOptions(), Payload::Of(NewOwnerKind()),
-            [weak = std::weak_ptr(own), owner,
-             done = std::move(done)](const Result<Payload>& made) mutable {
+  CallUnary(*own, pb::Control::kCreateExtension, OwnerCallOptions(), NewOwnerKind(),
+            [weak = std::weak_ptr(own), owner, done = std::move(done)](const auto& made) mutable {
               if (!made.ok() && made.status().code() != Code::kAlreadyExists) {
                 return done(made.status());
               }

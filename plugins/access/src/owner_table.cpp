@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "grant_table.h"
+#include "model/service.h"
 #include "registry/reference.h"
 #include "swarm/times.h"
 #include "swarmd/v1/images.pb.h"
@@ -111,15 +112,15 @@ void AddMounts(const Reader& store, SharedNames& shared, OwnerTable* table) {
   std::vector<std::tuple<bool, WallTime, std::string, std::string>> uses;
   for (const auto& service : All<pb::Service>(store, By::All())) {
     const pb::Annotations& annotations = service->spec().annotations();
-    const std::string& stack = StackOf(annotations);
-    for (const pb::Mount& mount : service->spec().task().container().mounts()) {
+    const std::string& stack = model::StackOf(annotations);
+    for (const model::Mount& mount : model::Of(*service).Mounts()) {
       if (!MountsVolume(mount)) continue;
       const std::string name = VolumeNameOf(mount.source(), annotations.name());
       table->present.insert(name);
-      uses.emplace_back(mount.readonly() || !BeginsWithStack(name, stack, "_"),
+      uses.emplace_back(!mount.writable() || !BeginsWithStack(name, stack, "_"),
                         ToWallTime(service->meta().created_at()), name, stack);
     }
-    for (const pb::Mount& mount : service->previous_spec().task().container().mounts()) {
+    for (const model::Mount& mount : model::Of(service->previous_spec()).Mounts()) {
       const std::string name = VolumeNameOf(mount.source(), annotations.name());
       if (MountsVolume(mount) && IsPattern(name)) table->present.insert(name);
     }
@@ -172,7 +173,7 @@ OwnerTable ImageOwners(const Reader& store) {
   for (const auto& service : All<pb::Service>(store, By::All())) {
     const std::string name = RepositoryOf(service->spec().task().container().image());
     if (name.empty() || !table.present.contains(name) || has_owner(name)) continue;
-    users[name].insert(StackOf(service->spec().annotations()));
+    users[name].insert(model::StackOf(*service));
   }
   SharedNames shared(store);
   for (const auto& [name, stacks] : users) {
@@ -184,9 +185,9 @@ OwnerTable ImageOwners(const Reader& store) {
   return table;
 }
 
-bool MountsVolume(const pb::Mount& mount) {
-  return (mount.type() == pb::Mount::VOLUME || mount.type() == pb::Mount::CLUSTER) &&
-         !mount.source().empty();
+bool MountsVolume(const model::Mount& mount) {
+  using enum model::Mount::Kind;
+  return mount.Is(kVolume) || (mount.Is(kCluster) && !mount.source().empty());
 }
 
 std::string VolumeNameOf(std::string_view source, std::string_view service) {

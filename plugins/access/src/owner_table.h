@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "access/owner_records.h"
+#include "model/mount.h"
 #include "swarm/store.h"
 
 namespace swarm::access {
@@ -45,7 +46,7 @@ OwnerTable VolumeOwners(const Reader& store);
 OwnerTable ImageOwners(const Reader& store);
 
 // Returns whether the mount names a local or a cluster volume.
-bool MountsVolume(const pb::Mount& mount);
+bool MountsVolume(const model::Mount& mount);
 // Returns the Owner::name of the volume, or pattern of volumes, that this mount source can refer
 // to. `service` is the service's name.
 std::string VolumeNameOf(std::string_view source, std::string_view service);

@@ -4,10 +4,12 @@
 #include <chrono>
 #include <utility>
 
+#include "conditions/node_report.h"
 #include "owner_claims.h"
 #include "swarm/bind.h"
+#include "swarm/rpc_typed.h"
 #include "swarm/times.h"
-#include "volumes/labels.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::access {
 namespace {
@@ -28,8 +30,8 @@ bool HasRecords(const Reader& store) {
 bool KnowsAllData(const Reader& store) {
   const auto nodes = store.Find<pb::Node>(By::All());
   return nodes.ok() && std::ranges::all_of(*nodes, [](const auto& node) {
-           return !node->has_description() || node->description().engine().labels().contains(
-                                                  std::string(volumes::kServedLabel));
+           return !node->has_description() ||
+                  conditions::Has(node->description(), conditions::Ability::kServesVolumes);
          });
 }
 
@@ -138,11 +140,9 @@ void OwnerUpkeep::WriteNext() {
   pb::RemoveResourceRequest request;
   request.set_resource_id(due_.obsolete.back());
   due_.obsolete.pop_back();
-  own_channel_->Call("/docker.swarmkit.v1.Control/RemoveResource", OwnerCallOptions(),
-                     Payload::Of(std::move(request)),
-                     Bind(loop_, weak_from_this(), [this](const Result<Payload>& removed) {
-                       removed.ok() ? WriteNext() : Wait();
-                     }));
+  CallUnary(*own_channel_, pb::Control::kRemoveResource, OwnerCallOptions(), std::move(request),
+            Bind(loop_, weak_from_this(),
+                 [this](const auto& removed) { removed.ok() ? WriteNext() : Wait(); }));
 }
 
 }  // namespace swarm::access

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "model/stack.h"
 #include "registry/reference.h"
 
 namespace swarm::access {
@@ -68,9 +69,7 @@ const OwnerTable& Ownership::images() const {
 const std::set<std::string>& Ownership::stacks() const {
   if (stacks_) return *stacks_;
   std::set<std::string>& all = stacks_.emplace();
-  const auto add = [&all](const auto& object) {
-    all.insert(StackOf(object->spec().annotations()));
-  };
+  const auto add = [&all](const auto& object) { all.insert(model::StackOf(*object)); };
   ForEach<pb::Service>(*from_.view, By::All(), add);
   ForEach<pb::Network>(*from_.view, By::All(), add);
   ForEach<pb::Secret>(*from_.view, By::All(), add);

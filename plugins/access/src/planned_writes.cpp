@@ -9,7 +9,8 @@
 #include "owner_claims.h"
 #include "quota.h"
 #include "rules.h"
-#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/images.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "validation/planned_view.h"
 #include "validation/writes.h"
 
@@ -19,9 +20,9 @@ namespace {
 using validation::Write;
 
 std::string MethodOf(const Write& write) {
-  if (write.has_load_image()) return "/swarmd.v1.Images/LoadImages";
+  if (write.has_load_image()) return swarmd::v1::Images::kLoadImages.path;
   const std::string& type = validation::RequestIn(write)->GetDescriptor()->name();
-  return "/docker.swarmkit.v1.Control/" + type.substr(0, type.rfind("Request"));
+  return pb::Control::kPathPrefix + type.substr(0, type.rfind("Request"));
 }
 
 Payload PayloadOf(const Write& write) {

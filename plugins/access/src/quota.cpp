@@ -5,7 +5,6 @@
 #include <charconv>
 #include <cmath>
 #include <cstdio>
-#include <cstdlib>
 #include <set>
 #include <utility>
 #include <vector>
@@ -17,6 +16,7 @@
 #include "constraint/needs.h"
 #include "domains/label.h"
 #include "grant_table.h"
+#include "model/service.h"
 #include "ownership.h"
 
 namespace swarm::access {
@@ -143,11 +143,11 @@ class Account {
   }
 
  private:
-  bool Owns(const pb::Annotations& object) const { return holder_.Sees(StackOf(object)); }
+  bool Owns(const pb::Annotations& object) const { return holder_.Sees(model::StackOf(object)); }
 
   // Returns the most tasks that the service can have without another call by its deployer.
   double TasksOf(const pb::ServiceSpec& spec) const {
-    if (spec.has_global() || spec.has_global_job()) {
+    if (model::Of(spec).IsGlobal()) {
       const auto constraints = constraint::Parse(spec.task().placement().constraints());
       return static_cast<double>(std::ranges::count_if(nodes_, [&](const auto& node) {
         return !constraints.ok() || constraint::Match(*constraints, *node);
@@ -158,12 +158,8 @@ class Account {
       const auto at_once = spec.replicated_job().max_concurrent();
       return static_cast<double>(at_once == 0 ? total : std::min(at_once, total));
     }
-    const auto& labels = spec.annotations().labels();
-    const auto most = labels.find("swarm.autoscale.max");
-    return std::max(static_cast<double>(spec.replicated().replicas()),
-                    most == labels.end()
-                        ? 0.0
-                        : static_cast<double>(std::strtoull(most->second.c_str(), nullptr, 10)));
+    return static_cast<double>(
+        std::max(spec.replicated().replicas(), model::Of(spec).Value(option::kAutoscaleMax)));
   }
 
   // Returns how many new tasks hold addresses alongside the old tasks during an update.

@@ -1,14 +1,17 @@
 #include "request_checks.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "access/checks.h"
 #include "base/strings.h"
 #include "field_table.h"
-#include "jobs/one_off.h"
+#include "model/service.h"
 #include "ownership.h"
 #include "planned_writes.h"
 #include "service/payload_version.h"
@@ -17,7 +20,7 @@
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "task_output/query.h"
 #include "validation/writes.h"
@@ -49,7 +52,7 @@ Status CheckOwned(const Lookups& lookups, const std::string& kind, const std::st
 
 Status CheckNew(const Lookups& lookups, const std::string& kind, const pb::Annotations& object) {
   const std::string subject = kind + " " + object.name();
-  const std::string& stack = StackOf(object);
+  const std::string& stack = model::StackOf(object);
   if (!lookups.from.Owns(object)) {
     return Denied(subject + " would belong to none of " + StacksText(lookups) +
                   "\nhint: use `stack deploy` with such a stack, or add the label " + kStackLabel +
@@ -72,23 +75,18 @@ template <class Request>
 Request WithStackOfName(const Lookups& lookups, Request request, Payload* payload) {
   pb::Annotations& object = *request.mutable_spec()->mutable_annotations();
   const std::string stack =
-      StackOf(object).empty() ? lookups.names.StackOfVolume(object.name()) : "";
+      model::StackOf(object).empty() ? lookups.names.StackOfVolume(object.name()) : "";
   if (stack.empty()) return request;
-  (*object.mutable_labels())[kStackLabel] = stack;
+  model::SetStack(stack, object.mutable_labels());
   *payload = Payload::Of(Request(request));
   return request;
 }
 
 Status CheckSameNameAndStack(const std::string& kind, const pb::Annotations& from,
                              const pb::Annotations& to) {
-  if (StackOf(from) == StackOf(to) && from.name() == to.name()) return Status::Ok();
+  if (model::StackOf(from) == model::StackOf(to) && from.name() == to.name()) return Status::Ok();
   return Denied(kind + " " + from.name() + ": a deployer cannot change its name or its label " +
                 kStackLabel);
-}
-
-std::string LabelOf(const pb::Annotations& object, const char* key) {
-  const auto found = object.labels().find(key);
-  return found == object.labels().end() ? "" : found->second;
 }
 
 // Refuses version labels that do not fit the object's name, or that make it a version of another
@@ -97,16 +95,17 @@ std::string LabelOf(const pb::Annotations& object, const char* key) {
 template <class Object>
 Status CheckVersionLabels(const Lookups& lookups, const std::string& kind,
                           const pb::Annotations& object, const pb::Annotations& stored) {
-  const auto adds = [&](const char* key) {
-    return !LabelOf(object, key).empty() && LabelOf(object, key) != LabelOf(stored, key);
+  const auto adds = [&](const option::Option<std::string_view>& label) {
+    return !label.In(object).value_or("").empty() && label.In(object) != label.In(stored);
   };
-  if (!adds(services::kVersionOfLabel) && !adds(services::kDeployedLabel)) return Status::Ok();
+  if (!adds(option::kVersionOf) && !adds(option::kVersionDeployed)) return Status::Ok();
   const std::string& name = services::NameInStack(object);
-  const std::string claimed = LabelOf(object, services::kVersionOfLabel);
+  const std::string_view claimed = option::kVersionOf.In(object).value_or("");
   if (!claimed.empty() && claimed != name) {
-    return Denied(kind + " " + object.name() + " is not a version of " + claimed +
-                  "\nhint: leave out the label " + services::kVersionOfLabel +
-                  "; `stack deploy` sets it when the content changes");
+    return Denied(
+        fmt::format("{} {} is not a version of {}\nhint: leave out the label {}; `stack deploy` "
+                    "sets it when the content changes",
+                    kind, object.name(), claimed, option::kVersionOf.key));
   }
   SWARM_ASSIGN_OR_RETURN(const auto all, lookups.from.view->Find<Object>(By::NamePrefix(name)));
   const auto is_foreign = [&](const auto& other) {
@@ -118,7 +117,8 @@ Status CheckVersionLabels(const Lookups& lookups, const std::string& kind,
 }
 
 bool IsSingleRun(const pb::ServiceSpec& spec) {
-  return jobs::IsOneOff(spec) && spec.replicated_job().total_completions() <= 1 &&
+  return model::Of(spec).IsOneOff() && spec.has_replicated_job() &&
+         spec.replicated_job().total_completions() <= 1 &&
          spec.replicated_job().max_concurrent() <= 1;
 }
 
@@ -135,13 +135,13 @@ Status CheckServiceFields(const Viewpoint& from, const pb::ServiceSpec& spec,
   // A one-off job normally starts only when a client attaches, and attaching needs the permission
   // `exec`. A node that does not support such jobs would start the command without a client, so
   // creating the job needs that permission too.
-  if (jobs::IsOneOff(spec)) SWARM_RETURN_IF_ERROR(CheckMayEnter(from));
+  if (model::Of(spec).IsOneOff()) SWARM_RETURN_IF_ERROR(CheckMayEnter(from));
   if (!IsSingleRun(spec)) return CheckFields(from, subject, spec, nullptr);
-  const std::string original = LabelOf(spec.annotations(), jobs::kRunOfLabel);
+  const std::string original(model::Of(spec).Value(option::kRunOf));
   SWARM_ASSIGN_OR_RETURN(const auto found, from.view->Find<pb::Service>(By::Name(original)));
   pb::ServiceSpec copied;
   if (!found.empty() && from.Owns(found.front()->spec().annotations()) &&
-      !jobs::IsOneOff(found.front()->spec())) {
+      !model::Of(*found.front()).IsOneOff()) {
     *copied.mutable_task() = found.front()->spec().task();
   }
   return CheckFields(from, subject, spec, &copied);
@@ -150,12 +150,12 @@ Status CheckServiceFields(const Viewpoint& from, const pb::ServiceSpec& spec,
 // Checks the stack label of volume mounts. A node reports this label, and the volume is then listed
 // with that stack.
 Status CheckStackOfMounts(const Lookups& lookups, const pb::ServiceSpec& spec) {
-  for (const pb::Mount& mount : spec.task().container().mounts()) {
-    const auto& labels = mount.volume_options().labels();
-    const auto label = labels.find(kStackLabel);
-    if (label == labels.end() || lookups.from.caller.Sees(label->second)) continue;
+  for (const model::Mount& mount : model::Of(spec).Mounts()) {
+    const std::string* stack = mount.declaring_stack();
+    if (stack == nullptr || lookups.from.caller.Sees(*stack)) continue;
     return Denied("service " + spec.annotations().name() + ": the label " + kStackLabel +
-                  " of its volume " + mount.source() + " names none of " + StacksText(lookups));
+                  " of its volume " + mount.spec().source() + " names none of " +
+                  StacksText(lookups));
   }
   return Status::Ok();
 }
@@ -165,9 +165,7 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
                         const pb::ServiceSpec* stored, bool writes) {
   SWARM_RETURN_IF_ERROR(CheckSize(spec));
   // Tools identify the stack of a container by this label.
-  const auto& labels = spec.task().container().labels();
-  const auto label = labels.find(kStackLabel);
-  if (label != labels.end() && !lookups.from.caller.Sees(label->second)) {
+  if (lookups.from.NamesForeignStack(spec.task().container().labels())) {
     return Denied("service " + spec.annotations().name() + ": the label " + kStackLabel +
                   " of its containers names none of " + StacksText(lookups));
   }
@@ -188,7 +186,7 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
 
 Status Check(Lookups& lookups, const pb::CreateServiceRequest& request, Payload* payload) {
   SWARM_RETURN_IF_ERROR(CheckNew(lookups, "service", request.spec().annotations()));
-  const bool writes = !IsCheck("/docker.swarmkit.v1.Control/CreateService", *payload);
+  const bool writes = !IsCheck(pb::Control::kCreateService.path, *payload);
   const auto passed = std::make_shared<pb::CreateServiceRequest>(request);
   LeaveOutShortAlias(lookups, passed->mutable_spec(), nullptr);
   *payload = Payload::FromMessage(passed);
@@ -441,8 +439,7 @@ Status Check(Lookups& lookups, const swarmd::v1::DataPlanRequest& request, Paylo
     const std::string& name = service.spec().annotations().name();
     SWARM_ASSIGN_OR_RETURN(const auto stored, lookups.from.view->Find<pb::Service>(By::Name(name)));
     const pb::ServiceSpec* before = stored.empty() ? nullptr : &stored.front()->spec();
-    if (!lookups.names.OwnsService(name) ||
-        StackOf(service.spec().annotations()) != request.stack())
+    if (!lookups.names.OwnsService(name) || model::StackOf(service) != request.stack())
       return Denied("service " + name + " is not in the stack " + request.stack());
     SWARM_RETURN_IF_ERROR(CheckSize(service.spec()));
     SWARM_RETURN_IF_ERROR(CheckReach(lookups, service.spec(), before));

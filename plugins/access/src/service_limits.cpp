@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "field_table.h"
+#include "label_rights.h"
+#include "model/service.h"
 #include "ownership.h"
 #include "privileges/grant.h"
 #include "registry/reference.h"
@@ -46,9 +48,9 @@ class ForeignUses {
       if (use.resource_type() == pb::CONFIG)
         AddPayload<pb::Config>(Kind::kConfig, use.resource_id());
     }
-    for (const pb::Mount& mount : container.mounts()) {
-      if (mount.type() == pb::Mount::VOLUME && !mount.source().empty()) AddVolume(mount.source());
-      if (mount.type() == pb::Mount::CLUSTER) AddClusterVolumes(mount.source());
+    for (const model::Mount& mount : model::MountsOf(container)) {
+      if (mount.Is(model::Mount::Kind::kVolume)) AddVolume(mount.source());
+      if (mount.Is(model::Mount::Kind::kCluster)) AddClusterVolumes(mount.source());
     }
     return std::exchange(found_, {});
   }
@@ -94,7 +96,7 @@ class ForeignUses {
     if (!known) return;
     for (const auto& volume : *volumes) {
       const pb::Annotations& annotations = volume->spec().annotations();
-      if (StackOf(annotations).empty()) {
+      if (model::StackOf(annotations).empty()) {
         AddVolume(annotations.name());
       } else {
         Add(Kind::kVolume, annotations);
@@ -119,9 +121,7 @@ bool HasAlias(const pb::ServiceSpec* spec, const std::string& network_id,
 // Removes all labels except those that control automation and placement.
 void ClearPlainLabels(google::protobuf::Map<std::string, std::string>* labels) {
   for (auto at = labels->begin(); at != labels->end();) {
-    const bool steers =
-        at->first.starts_with("swarm.") || at->first.starts_with("com.docker.swarm.");
-    at = steers ? std::next(at) : labels->erase(at);
+    at = IsReservedLabel(at->first) ? std::next(at) : labels->erase(at);
   }
 }
 
@@ -193,7 +193,7 @@ bool TakesTraffic(const Lookups& lookups, const pb::ServiceSpec& spec, const pb:
   // An alias with a dot could stand for "tasks.NAME", or for a host outside of the cluster.
   return !lookups.from.Owns(network.spec().annotations()) &&
          (alias.find_first_of(".{") != std::string::npos ||
-          !lookups.names.ReservingStackOf(alias, StackOf(spec.annotations())).empty());
+          !lookups.names.ReservingStackOf(alias, model::StackOf(spec)).empty());
 }
 
 // An image that is pinned by digest is not affected by what is loaded under its name.
@@ -208,8 +208,9 @@ bool RunsTag(const pb::ServiceSpec& spec, const registry::Reference& tag) {
 Status CheckSize(const pb::ServiceSpec& spec) {
   constexpr int kMaxReferences = 1000;
   const pb::ContainerSpec& container = spec.task().container();
-  int count = container.mounts_size() + container.secrets_size() + container.configs_size() +
-              container.capability_add_size() + spec.task().resource_references_size();
+  auto count = std::ssize(model::MountsOf(container)) + container.secrets_size() +
+               container.configs_size() + container.capability_add_size() +
+               spec.task().resource_references_size();
   for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
     count += 1 + attachment->aliases_size();
   }
@@ -253,7 +254,7 @@ Status CheckImageOwner(const Lookups& lookups, const pb::ServiceSpec& spec,
                        const pb::ServiceSpec* stored) {
   const std::string& image = spec.task().container().image();
   const bool had = stored != nullptr && stored->task().container().image() == image;
-  if (had || !lookups.names.OthersCanLoad(image, StackOf(spec.annotations()))) return Status::Ok();
+  if (had || !lookups.names.OthersCanLoad(image, model::StackOf(spec))) return Status::Ok();
   return {Code::kPermissionDenied,
           "service " + spec.annotations().name() + ": the name of the image " + image +
               " belongs to another stack, whose deployer can replace it\nhint: load it under a "
@@ -262,7 +263,7 @@ Status CheckImageOwner(const Lookups& lookups, const pb::ServiceSpec& spec,
 
 void LeaveOutShortAlias(Lookups& lookups, pb::ServiceSpec* spec, const pb::ServiceSpec* stored) {
   const std::string& name = spec->annotations().name();
-  const std::string& stack = StackOf(spec->annotations());
+  const std::string& stack = model::StackOf(*spec);
   if (!BeginsWithStack(name, stack, "_") || !CheckSize(*spec).ok()) return;
   const std::string key = name.substr(stack.size() + 1);
   for (int i = 0; i < spec->task().networks_size(); ++i) {

@@ -8,7 +8,7 @@
 #include "quota.h"
 #include "registry/reference.h"
 #include "swarm/rpc_typed.h"
-#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::access {
 namespace {
@@ -75,8 +75,8 @@ void MeasureImages(Channel& own, Viewpoint from, std::string replaced,
   using Response = swarmd::v1::ListImagesResponse;
   CallOptions options;
   options.timeout = std::chrono::seconds(30);
-  CallUnary<Response>(
-      own, "/swarmd.v1.Images/ListImages", std::move(options), swarmd::v1::ListImagesRequest(),
+  CallUnary(
+      own, swarmd::v1::Images::kListImages, std::move(options), swarmd::v1::ListImagesRequest(),
       [from = std::move(from), replaced = std::move(replaced),
        done = std::move(done)](const Result<std::shared_ptr<const Response>>& listed) mutable {
         if (!listed.ok()) return done(listed.status());

@@ -7,7 +7,7 @@
 
 #include "access/redaction.h"
 #include "access/task_error.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "ownership.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
@@ -41,11 +41,9 @@ bool Show(const Viewpoint& from, const pb::Node& node, pb::Node* out) {
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   out->clear_attachment();
 #pragma GCC diagnostic pop
-  // Hide the labels that quote warnings from the node's log, because they may concern any stack.
-  for (const auto& [label, text] : node.description().engine().labels()) {
-    if (label.starts_with(conditions::kLoggedPrefix))
-      out->mutable_description()->mutable_engine()->mutable_labels()->erase(label);
-  }
+  // Hide the faults that quote warnings from the node's log, because they may concern any stack.
+  if (out->has_description())
+    conditions::Clear(conditions::FaultKind::kLogged, out->mutable_description());
   return true;
 }
 
@@ -368,12 +366,6 @@ AnswerFilter FilterAmong(const google::protobuf::Descriptor& type) {
 }
 
 }  // namespace
-
-const std::string& StackOf(const pb::Annotations& annotations) {
-  static const std::string none;
-  const auto label = annotations.labels().find(kStackLabel);
-  return label == annotations.labels().end() ? none : label->second;
-}
 
 bool Viewpoint::Owns(const pb::Task& task) const {
   if (caller.stacks.empty()) return true;

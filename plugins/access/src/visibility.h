@@ -6,13 +6,11 @@
 #include <string_view>
 
 #include "kit/caller.h"
+#include "model/stack.h"
 #include "privileges/policy.h"
 #include "swarm/store.h"
 
 namespace swarm::access {
-
-// Returns the stack that the labels name, or "".
-const std::string& StackOf(const pb::Annotations& annotations);
 
 // A caller, and this manager's state at the time of its call.
 struct Viewpoint {
@@ -21,10 +19,15 @@ struct Viewpoint {
   ViewPtr view;
   const google::protobuf::MethodDescriptor* method = nullptr;  // the called method
 
-  bool Owns(const pb::Annotations& object) const { return caller.Sees(StackOf(object)); }
+  bool Owns(const pb::Annotations& object) const { return caller.Sees(model::StackOf(object)); }
   // A task keeps the labels that its service had at the task's creation, so the service's current
   // labels take precedence.
   bool Owns(const pb::Task& task) const;
+  // Whether there is a stack label, even an empty one, that names none of the caller's stacks.
+  bool NamesForeignStack(const option::Labels& labels) const {
+    const std::string* stack = model::StackLabelIn(labels);
+    return stack != nullptr && !caller.Sees(*stack);
+  }
   // Returns whether the caller is a deployer whose grant is permitted `asked`. A null `service`
   // means any service.
   bool Permits(const privileges::Asked& asked, const pb::Annotations* service) const;

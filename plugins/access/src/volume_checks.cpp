@@ -1,13 +1,17 @@
 #include "volume_checks.h"
 
+#include <fmt/core.h>
+
 #include <set>
+#include <string_view>
 #include <vector>
 
 #include "base/strings.h"
 #include "field_table.h"
+#include "label_rights.h"
+#include "model/service.h"
 #include "ownership.h"
 #include "service_limits.h"
-#include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::access {
@@ -71,10 +75,8 @@ Status CheckCopies(Lookups& lookups, const std::vector<LocalVolume>& copies) {
 
 std::set<std::string> NearVolumes(const pb::ServiceSpec& spec) {
   std::set<std::string> names;
-  const auto& labels = spec.annotations().labels();
-  const auto label = labels.find(std::string(volumes::kNearLabel));
-  if (label == labels.end()) return names;
-  for (const std::string& name : base::SplitNonEmpty(label->second, ",")) {
+  const std::string_view label = model::Of(spec).Value(option::kVolumesNear);
+  for (const std::string& name : base::SplitNonEmpty(label, ",")) {
     names.emplace(base::Trim(name));
   }
   return names;
@@ -97,8 +99,9 @@ Status CheckNewVolume(Lookups& lookups, const swarmd::v1::CreateLocalVolumeReque
   // Refuse swarm's own labels and the label of another stack: nodes and the leader identify the
   // owner of a volume by them.
   for (const auto& [label, value] : request.labels()) {
-    const bool reserved = label.starts_with("swarm.") || label.starts_with("com.docker.swarm.");
-    if (!reserved && (label != kStackLabel || lookups.from.caller.Sees(value))) continue;
+    if (NeedsOfLabel(label, LabelledObject::kVolume) == option::Needs::kNothing &&
+        (label != kStackLabel || lookups.from.caller.Sees(value)))
+      continue;
     return {Code::kPermissionDenied, "volume " + request.name() + ": the label " + label +
                                          " could give it to another stack\nhint: leave it out"};
   }
@@ -123,8 +126,8 @@ Status CheckNearLabel(const Lookups& lookups, const pb::ServiceSpec& spec,
     if (lookups.names.OwnsVolume(name) || from.Permits({privileges::Kind::kVolume, name}, nullptr))
       continue;
     return ForeignVolume(from.caller, name)
-        .WithContext("service " + spec.annotations().name() + ": label " +
-                     std::string(volumes::kNearLabel));
+        .WithContext(fmt::format("service {}: label {}", spec.annotations().name(),
+                                 option::kVolumesNear.key));
   }
   return Status::Ok();
 }

@@ -4,7 +4,6 @@
 #include "access/checks.h"
 #include "field_table.h"
 #include "guard_fixture.h"
-#include "service/labels.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 
@@ -353,7 +352,7 @@ TEST_F(DeployerTest, MakesVersionsOnlyOfItsOwnSecretsAndConfigs) {
   EXPECT_THAT(update("other"), Says("is not a version of other"));
 }
 
-TEST(FieldTable, ListsEveryFieldAndEveryLabelOfServices) {
+TEST(FieldTable, ListsEveryField) {
   std::vector<const Descriptor*> types = {
       pb::ServiceSpec::descriptor(), pb::NetworkSpec::descriptor(), pb::SecretSpec::descriptor(),
       pb::ConfigSpec::descriptor()};
@@ -366,11 +365,6 @@ TEST(FieldTable, ListsEveryFieldAndEveryLabelOfServices) {
         types.push_back(inner);
       }
     }
-  }
-  using services::OwnLabel;
-  for (const OwnLabel& label : services::OwnLabels()) {
-    if ((label.places & (OwnLabel::kService | OwnLabel::kContainer)) == 0) continue;
-    EXPECT_TRUE(IsListedLabel(label.key)) << label.key;
   }
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "guard_fixture.h"
+#include "model/stack.h"
 #include "owner_claims.h"
 #include "owner_upkeep.h"
 #include "swarmd/v1/images.pb.h"
@@ -243,7 +244,7 @@ class OwnersTest : public GuardTest {
     for (const pb::Mount& mount : spec.task().container().mounts()) {
       const auto& labels = mount.volume_options().labels();
       Touch(templates::Expand(mount.source(), context).value(),
-            labels.contains(kStackLabel) ? labels.at(kStackLabel) : StackOf(spec.annotations()));
+            labels.contains(kStackLabel) ? labels.at(kStackLabel) : model::StackOf(spec));
     }
   }
 

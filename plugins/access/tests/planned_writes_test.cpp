@@ -25,7 +25,7 @@ class PlannedWritesTest : public GuardTest {
   // Sits in front of the guard, and makes the fake leader its handler.
   struct Detour final : CallFilter {
     bool Wants(std::string_view method) const noexcept override {
-      return method == validation::kValidateDeployment;
+      return method == "/swarmd.v1.Deployments/ValidateDeployment";
     }
     void Unary(CallContextPtr context, Payload request, UnaryReply reply,
                std::shared_ptr<UnaryHandler> next) noexcept override {
@@ -64,7 +64,7 @@ class PlannedWritesTest : public GuardTest {
 
   // Returns the indexes of the refused writes.
   std::vector<int> Refused(const std::string& writes) {
-    const Outcome outcome = Call(*As("ci"), validation::kValidateDeployment,
+    const Outcome outcome = Call(*As("ci"), "/swarmd.v1.Deployments/ValidateDeployment",
                                  Payload::Of(Parsed<validation::Request>(writes)));
     EXPECT_TRUE(outcome.status.ok()) << outcome.status;
     std::vector<int> out;
@@ -147,7 +147,7 @@ TEST_F(PlannedWritesTest, AGrantHasOneValidationAtATime) {
   leader.holds = true;
   const std::vector channels = {As("ci"), As("ci"), As("blog")};
   for (const auto& channel : channels) {
-    Call(*channel, validation::kValidateDeployment,
+    Call(*channel, "/swarmd.v1.Deployments/ValidateDeployment",
          Payload::Of(Parsed<validation::Request>(New("config", "shop_conf"))));
   }
   EXPECT_EQ(leader.held.size(), 2U);

@@ -8,6 +8,8 @@
 #include "cli/registration.h"
 #include "output/words.h"
 #include "swarm/times.h"
+#include "swarmd/v1/admission.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -34,8 +36,7 @@ Status AddAdmissionServer(Invocation& run) {
     if (pem->empty()) return {Code::kInvalidArgument, "the file of --tls-ca is empty"};
     request.set_tls_ca(*std::move(pem));
   }
-  const auto added = run.client.CallService<AdmissionServer>(
-      "/swarmd.v1.AdmissionServers/AddAdmissionServer", request);
+  const auto added = run.client.Call(swarmd::v1::AdmissionServers::kAddAdmissionServer, request);
   SWARM_RETURN_IF_ERROR(added.status());
   run.out += request.name() + "\n";
   return Status::Ok();
@@ -59,8 +60,7 @@ Result<Payload> RemoveStoredServer(Invocation& run, const pb::ListResourcesRespo
     if (server.name() != name) continue;
     pb::RemoveResourceRequest removal;
     removal.set_resource_id(resource.id());
-    SWARM_RETURN_IF_ERROR(
-        run.client.Call<pb::RemoveResourceResponse>("RemoveResource", removal).status());
+    SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveResource, removal).status());
     return Payload::Of(std::move(server));
   }
   return admission::NoSuchServer(name);
@@ -72,9 +72,9 @@ Result<Payload> AnswerFromResources(Invocation& run, std::string_view method,
                                     const Payload& request) {
   pb::ListResourcesRequest list;
   list.mutable_filters()->set_kind(admission::kServerKind);
-  SWARM_ASSIGN_OR_RETURN(const auto stored,
-                         run.client.Call<pb::ListResourcesResponse>("ListResources", list));
-  if (method == "ListAdmissionServers") return ListStoredServers(stored);
+  SWARM_ASSIGN_OR_RETURN(const auto stored, run.client.Call(pb::Control::kListResources, list));
+  if (method == swarmd::v1::AdmissionServers::kListAdmissionServers.name())
+    return ListStoredServers(stored);
   SWARM_ASSIGN_OR_RETURN(const auto removal,
                          request.As<swarmd::v1::RemoveAdmissionServerRequest>());
   return RemoveStoredServer(run, stored, removal->name());

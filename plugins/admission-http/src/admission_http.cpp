@@ -10,6 +10,7 @@
 #include "swarm/ids.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
+#include "swarmd/v1/admission.calls.h"
 
 namespace swarm::admission_http {
 namespace {
@@ -38,8 +39,8 @@ AdmissionHttp::AdmissionHttp(InstanceContext& context, Store& store)
 
 AdmissionHttp::~AdmissionHttp() { loop_->Stop(); }
 
-template <class Request>
-Status AdmissionHttp::Serve(const std::string& method,
+template <class Request, class Response>
+Status AdmissionHttp::Serve(UnaryMethod<Request, Response> method,
                             Status (AdmissionHttp::*serve)(const CallContext&, const Request&,
                                                            UnaryReply&)) {
   const auto handle = [this, serve](const CallContextPtr& call,
@@ -47,18 +48,20 @@ Status AdmissionHttp::Serve(const std::string& method,
                                     UnaryReply reply) {
     if (const Status bad = (this->*serve)(*call, *request, reply); !bad.ok()) reply(bad);
   };
-  SWARM_ASSIGN_OR_RETURN(auto registration,
-                         context_.router().Register(
-                             "/swarmd.v1.AdmissionServers/" + method,
-                             MakeUnaryHandler<Request>(Bind(loop_, std::weak_ptr(loop_), handle))));
+  SWARM_ASSIGN_OR_RETURN(
+      auto registration,
+      RegisterMethod(context_.router(), method, Bind(loop_, std::weak_ptr(loop_), handle)));
   registrations_.push_back(std::move(registration));
   return Status::Ok();
 }
 
 Status AdmissionHttp::Register() {
-  SWARM_RETURN_IF_ERROR(Serve("AddAdmissionServer", &AdmissionHttp::Add));
-  SWARM_RETURN_IF_ERROR(Serve("ListAdmissionServers", &AdmissionHttp::List));
-  SWARM_RETURN_IF_ERROR(Serve("RemoveAdmissionServer", &AdmissionHttp::Remove));
+  SWARM_RETURN_IF_ERROR(
+      Serve(swarmd::v1::AdmissionServers::kAddAdmissionServer, &AdmissionHttp::Add));
+  SWARM_RETURN_IF_ERROR(
+      Serve(swarmd::v1::AdmissionServers::kListAdmissionServers, &AdmissionHttp::List));
+  SWARM_RETURN_IF_ERROR(
+      Serve(swarmd::v1::AdmissionServers::kRemoveAdmissionServer, &AdmissionHttp::Remove));
   Gateway* gateway = FindGateway(context_);
   own_channel_ = gateway != nullptr ? gateway->OpenChannel() : nullptr;
   if (!own_channel_) return Status::Ok();  // there is no node, as in some tests

@@ -9,6 +9,7 @@
 #include "admission/client.h"
 #include "leader_filter.h"
 #include "server_queue.h"
+#include "swarm/method.h"
 #include "swarm/provides.h"
 
 namespace swarm::admission_http {
@@ -29,8 +30,8 @@ class AdmissionHttp final : public Provides<admission::Client> {
 
  private:
   Status Register();
-  template <class Request>
-  Status Serve(const std::string& method,
+  template <class Request, class Response>
+  Status Serve(UnaryMethod<Request, Response> method,
                Status (AdmissionHttp::*serve)(const CallContext&, const Request&, UnaryReply&));
   // These methods answer through `reply`, unless they return an error.
   Status Add(const CallContext& call, const swarmd::v1::AdmissionServer& request,

@@ -4,13 +4,12 @@
 #include <utility>
 
 #include "admission/warnings.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarm/rpc_typed.h"
+#include "swarmd/v1/admission.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::admission_http {
 namespace {
-
-constexpr std::string_view kCreateService = "/docker.swarmkit.v1.Control/CreateService";
-constexpr std::string_view kUpdateService = "/docker.swarmkit.v1.Control/UpdateService";
 
 template <class Request>
 std::string ServiceIn(const Payload& request) {
@@ -23,7 +22,7 @@ std::string ServiceIn(const Payload& request) {
 // which either refuses the write or adds a warning.
 void ApplyFailurePolicies(const std::vector<admission::Server>& servers, CallContextPtr context,
                           Payload request, UnaryReply reply, UnaryHandler& next) {
-  const std::string service = context->method() == kCreateService
+  const std::string service = context->method() == pb::Control::kCreateService.path
                                   ? ServiceIn<pb::CreateServiceRequest>(request)
                                   : ServiceIn<pb::UpdateServiceRequest>(request);
   std::vector<std::string> warnings;
@@ -47,7 +46,7 @@ void LeaderFilter::Stop() {
 }
 
 bool LeaderFilter::Wants(std::string_view method) const noexcept {
-  return method == kCreateService || method == kUpdateService;
+  return method == pb::Control::kCreateService.path || method == pb::Control::kUpdateService.path;
 }
 
 Result<std::vector<admission::Server>> LeaderFilter::ServersOfFollower() {
@@ -69,10 +68,10 @@ void LeaderFilter::Unary(CallContextPtr context, Payload request, UnaryReply rep
   // A leader that can list the servers also consults them.
   CallOptions options;
   options.timeout = admission::kLongestTimeout;
-  own->Call(
-      admission::kListServers, std::move(options), Payload(),
+  CallUnary(
+      *own, swarmd::v1::AdmissionServers::kListAdmissionServers, std::move(options), {},
       [servers = *std::move(servers), context = std::move(context), request = std::move(request),
-       reply = std::move(reply), next = std::move(next)](const Result<Payload>& listed) mutable {
+       reply = std::move(reply), next = std::move(next)](const auto& listed) mutable {
         if (context->cancelled()) {
           return reply(Status(Code::kCancelled, "the call was cancelled"));
         }

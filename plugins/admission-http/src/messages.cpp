@@ -8,7 +8,7 @@
 #include "access/redaction.h"
 #include "base/json.h"
 #include "base/status_text.h"
-#include "kit/caller.h"
+#include "model/stack.h"
 #include "registry/reference.h"
 
 namespace swarm::admission_http {
@@ -61,7 +61,7 @@ json ServiceOf(pb::ServiceSpec spec, const admission::Question& question) {
   const bool written = google::protobuf::util::MessageToJsonString(spec, &text, options).ok();
   const json whole = written ? base::ParseJson(text) : json();
   return {{"name", spec.annotations().name()},
-          {"stack", labels.value(access::kStackLabel, "")},
+          {"stack", model::StackOf(spec)},
           {"labels", labels},
           {"image", ImageOf(spec.task().container().image())},
           {"replicas", ReplicasOf(spec)},

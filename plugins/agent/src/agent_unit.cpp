@@ -6,7 +6,7 @@
 #include "swarm/gateway.h"
 #include "swarm/network.h"
 #include "swarm/rpc_typed.h"
-#include "swarmd/v1/local_volumes.pb.h"
+#include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::agent {
 
@@ -78,10 +78,9 @@ Status AgentUnit::ServeOwnVolumes() {
           reply(Payload::Of(std::move(response)));
         });
   };
-  SWARM_ASSIGN_OR_RETURN(own_volumes_, context_.router().Register(
-                                           "/swarmd.v1.OwnVolumes/ListOwnVolumes",
-                                           MakeUnaryHandler<::swarmd::v1::ListOwnVolumesRequest>(
-                                               Bind(loop_, std::weak_ptr(core_), list))));
+  SWARM_ASSIGN_OR_RETURN(own_volumes_,
+                         RegisterMethod(context_.router(), swarmd::v1::OwnVolumes::kListOwnVolumes,
+                                        Bind(loop_, std::weak_ptr(core_), list)));
   return Status::Ok();
 }
 

@@ -5,8 +5,8 @@
 
 #include "base/foreign_texts.h"
 #include "base/host_port.h"
+#include "conditions/node_status.h"
 #include "core.h"
-#include "reasons/clones.h"
 #include "swarm/task_networks.h"
 
 namespace swarm::agent {
@@ -113,7 +113,7 @@ void Core::OnSessionEnd(const Status& why) {
       foreign::NamesRemovedNode(why.message(), parts_.parameters.node_id)) {
     EndAllTasks("This node was removed from the cluster: stopping its tasks");
   } else if (why.cause() == Cause::kClonedNode) {
-    session_id_ = reasons::kRefusedCloneSession;
+    session_id_ = conditions::RefusedCloneSession();
     writer_->SetRefusedAs(parts_.parameters.node_id);
     EndAllTasks(
         "Another machine has connected with this node's identity: stopping the tasks on this "

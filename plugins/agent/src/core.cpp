@@ -4,16 +4,14 @@
 #include <functional>
 #include <utility>
 
-#include "jobs/one_off.h"
-#include "peers/peers.h"
+#include "conditions/node_report.h"
+#include "conditions/node_status.h"
 #include "plugin_list/plugin_list.h"
 #include "proc_files.h"
-#include "reasons/clones.h"
 #include "swarm/fingerprint.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
 #include "swarm/task_networks.h"
-#include "volumes/labels.h"
 
 namespace swarm::agent {
 namespace {
@@ -66,9 +64,6 @@ void Core::Start(Function<void(Status)> done) {
   MakeVolumes();
   const auto volume_users =
       std::make_shared<VolumeUsers>([this](const std::string& id) { worker_->Continue(id); });
-  volume_calls_ = std::make_unique<VolumeCalls>(
-      parts_.weak_loop, VolumeStoresOf(p.executors), volume_users,
-      [this](const std::string& id) { return worker_->StatusOf(id); });
   worker_ = std::make_shared<Worker>(
       Worker::Parts{parts_.loop,
                     parts_.weak_loop,
@@ -101,6 +96,8 @@ void Core::Start(Function<void(Status)> done) {
                     ReadProc(parts_.runtime.files(), "sys/kernel/random/boot_id"),
                     parts_.own_tasks,
                     parts_.archive.get()});
+  volume_calls_ = std::make_unique<VolumeCalls>(
+      parts_.weak_loop.lock(), parts_.log, VolumeStoresOf(p.executors), volume_users, *worker_);
   const LogSubscriptions::Parts log_parts{parts_.loop,    parts_.weak_loop, parts_.log,
                                           parts_.options, p.node_id,        *worker_};
   logs_ = std::make_shared<LogSubscriptions>(log_parts);
@@ -145,7 +142,7 @@ void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
   ConfigureAll(node);
   started_ = true;
   if (!node.id().empty() && writer_->refused_as() == node.id())
-    session_id_ = reasons::kRefusedCloneSession;
+    session_id_ = conditions::RefusedCloneSession();
   worker_->SetNode(description_);
   worker_->Restore(std::move(*tasks));
   if (parts_.own_tasks) parts_.own_tasks->Attach(parts_.weak_loop, local_);
@@ -226,14 +223,16 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
   }
   // The scheduler keeps tasks away that ask for another one.
   if (description->has_engine()) {
-    auto& labels = *description->mutable_engine()->mutable_labels();
-    labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
-    labels[std::string(peers::kAgentVersionLabel)] = kSdkVersion;
+    using conditions::NodeFact;
+    conditions::Set(NodeFact::kExecutors, NamesOf(p.executors), description);
+    conditions::Set(NodeFact::kRelease, kSdkVersion, description);
     if (parts_.plugins != nullptr) {
-      labels[plugin_list::kLabel] = plugin_list::LabelOf(*parts_.plugins, kSdkVersion);
+      conditions::Set(NodeFact::kPlugins, plugin_list::LabelOf(*parts_.plugins, kSdkVersion),
+                      description);
     }
-    labels[jobs::kRunsLabel] = "true";
-    if (!VolumeStoresOf(p.executors).empty()) labels[std::string(volumes::kServedLabel)] = "true";
+    conditions::Set(conditions::Ability::kRunsOneOffJobs, description);
+    if (!VolumeStoresOf(p.executors).empty())
+      conditions::Set(conditions::Ability::kServesVolumes, description);
   }
   plugins_->Describe(description);
   if (p.networks) p.networks->Describe(description);

@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <chrono>
 
-#include "reasons/reasons.h"
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
 #include "volume_users.h"
 #include "volumes/expectation.h"
-#include "volumes/labels.h"
 #include "volumes/task_mounts.h"
-#include "volumes/ties.h"
 
 namespace swarm::agent {
 namespace {
@@ -26,7 +25,7 @@ constexpr Duration kCreationWhileRunning = std::chrono::seconds(2);
 constexpr Duration kSlowCreation = std::chrono::seconds(30);
 
 Status DataWaitStatus(const std::string& data, const std::string& rest) {
-  return {Code::kUnavailable, reasons::DataWaitText(data) + rest};
+  return {Code::kUnavailable, conditions::DataWaitText(data) + rest};
 }
 
 Status CheckAnswered(const NodeVolume& volume) {
@@ -46,12 +45,9 @@ void DataGuard::Add(const pb::Task& task, const Circumstances& circumstances) {
   const pb::ContainerSpec& container = task.spec().container();
   const pb::Annotations& service = task.service_annotations();
   User user;
-  for (const auto& [key, value] : task.annotations().labels()) {
-    if (key.starts_with(volumes::kExpectedPrefix))
-      user.expected[key.substr(volumes::kExpectedPrefix.size())] = value;
-  }
+  user.expected = conditions::ExpectationsOf(task.annotations());
   user.written = volumes::WrittenDataOf(container);
-  if (volumes::HasSlotVolumes(task)) {
+  if (conditions::HasSlotVolumes(task)) {
     for (const auto& [key, data] : user.written) {
       if (circumstances.restarted) user.expected.try_emplace(data.name);
     }
@@ -61,15 +57,14 @@ void DataGuard::Add(const pb::Task& task, const Circumstances& circumstances) {
   if (user.expected.empty() && user.written.empty()) return;
   user.name = service.name() + "." + std::to_string(task.slot());
   user.service_id = task.service_id();
-  user.writer = {service, container,
-                 task.annotations().labels().contains(std::string(volumes::kStrictWriterLabel))};
+  user.writer = {service, container, conditions::IsStrictWriter(task.annotations())};
   user.writes_folder = std::ranges::any_of(
       user.written, [](const auto& data) { return data.first.starts_with('/'); });
   user.desired = task.desired_state();
   tasks_[task.id()] = std::move(user);
   // A task that was waiting for data when swarmd stopped is also in the state STARTING, but does
   // not write yet.
-  const bool waits = reasons::DataWaitOf(task.status().err()).has_value();
+  const bool waits = conditions::DataWaitOf(task.status().err()).has_value();
   SetWriting(task.id(), circumstances.may_run && !waits);
   if (circumstances.may_run) FindInodesLater(task.id());
 }
@@ -115,8 +110,8 @@ Status DataGuard::CheckExpected(const User& user, const Findings& findings) {
     if (found != findings.volumes.end() && found->first == name) {
       const FolderProbe& probe = found->second.probe();
       SWARM_RETURN_IF_ERROR(CheckAnswered(found->second));
-      const bool lost = expectation.empty() ? probe.state() == FolderProbe::MISSING
-                                            : volumes::IsLoss(expectation, probe);
+      const bool lost = expectation.identity.empty() ? probe.state() == FolderProbe::MISSING
+                                                     : volumes::IsLoss(expectation, probe);
       if (!lost) continue;
     } else if (!findings.lists.ok()) {
       return DataWaitStatus(name, ": " + findings.lists.message());
@@ -152,7 +147,7 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
     return Status::Ok();
   const auto wait = [&](const std::string& name, const char* why) {
     return Status(Code::kUnavailable,
-                  reasons::WriterWaitText(name, other_id, other.name) +
+                  conditions::WriterWaitText(name, other_id, other.name) +
                       (other.desired >= pb::SHUTDOWN || other.name == user.name ? "" : why));
   };
   if (user.writer.exclusive || other.writer.exclusive) {

@@ -13,13 +13,14 @@
 #include <utility>
 #include <vector>
 
-#include "start_step.h"
+#include "conditions/task_notes.h"
+#include "task_step.h"
 #include "volume_stores.h"
 #include "volumes/writers.h"
 
 namespace swarm::agent {
 
-class DataGuard final : public StartStep, public std::enable_shared_from_this<DataGuard> {
+class DataGuard final : public TaskStep, public std::enable_shared_from_this<DataGuard> {
  public:
   // `resume` is called for a task that should call Check again at once.
   DataGuard(Loop& loop, std::weak_ptr<Loop> weak_loop, const Clock& clock, VolumeStores stores,
@@ -45,7 +46,7 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
     bool writes_folder = false;
     bool writes = false;  // the task may be running
     // The identity that a probe must find, by the name of the volume or folder.
-    std::map<std::string, std::string> expected;
+    conditions::Expectations expected;
     // The data that the task mounts writable, from WrittenDataOf. The anonymous volumes of its slot
     // appear as one entry, whose key and name are their SlotVolumesKey.
     std::map<std::string, volumes::WrittenData> written;

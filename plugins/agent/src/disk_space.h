@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 
 namespace swarm::agent {
 

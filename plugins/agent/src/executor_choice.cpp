@@ -1,10 +1,12 @@
 #include "executor_choice.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstddef>
 
 #include "constraint/needs.h"
-#include "swarm/placement.h"
+#include "model/options.h"
 
 namespace swarm::agent {
 namespace {
@@ -57,25 +59,9 @@ Result<Executor*> FindExecutor(const Executors& executors, const std::string& na
         "the executor \"" + name + "\" has this task, but this node now has only: " + all +
             ". The task may still run; to stop it, add that executor to plugins.executor again");
   }
-  return Status(Code::kNotFound, "this node has no executor \"" + name + "\" (label " +
-                                     std::string(kExecutorLabel) + "), only: " + all);
-}
-
-std::string EncodeTaskLabel(std::string_view key, const std::string& value) {
-  pb::Task addition;
-  (*addition.mutable_annotations()->mutable_labels())[std::string(key)] = value;
-  return addition.SerializeAsString();
-}
-
-std::string TakeTaskLabel(std::string_view key, pb::Task* task, std::string* bytes) {
-  const std::string name(key);
-  if (!task->annotations().labels().contains(name)) return "";
-  auto& labels = *task->mutable_annotations()->mutable_labels();
-  std::string value = std::move(labels[name]);
-  labels.erase(name);
-  const std::string addition = EncodeTaskLabel(key, value);
-  if (bytes->ends_with(addition)) bytes->resize(bytes->size() - addition.size());
-  return value;
+  return Status(Code::kNotFound,
+                fmt::format("this node has no executor \"{}\" (label {}), only: {}", name,
+                            option::kExecutor.key, all));
 }
 
 }  // namespace swarm::agent

@@ -28,10 +28,4 @@ bool HasExecutor(const Executors& executors, std::string_view name);
 Result<Executor*> FindExecutor(const Executors& executors, const std::string& name,
                                pb::TaskState state);
 
-// Returns bytes that add a label to a serialised task when appended to it. The result is still a
-// valid task, so older agents can read the file.
-std::string EncodeTaskLabel(std::string_view key, const std::string& value);
-// Removes the label `key` from a stored task and from its bytes. Returns the value, or "".
-std::string TakeTaskLabel(std::string_view key, pb::Task* task, std::string* bytes);
-
 }  // namespace swarm::agent

@@ -4,8 +4,8 @@
 #include <cstddef>
 
 #include "base/status_text.h"
-#include "constraint/availability.h"
-#include "privileges/allowance.h"
+#include "conditions/faults.h"
+#include "conditions/node_report.h"
 
 namespace swarm::agent {
 
@@ -38,11 +38,8 @@ void ExecutorHealth::OnAnswer(const std::string& executor,
     state.failing_since.reset();
   }
   if (answer.ok()) {
-    const auto& labels = answer->engine().labels();
-    const auto own = labels.find(std::string(constraint::kUnavailableLabel));
-    if (own != labels.end()) reason = own->second;
-    const auto allowed = labels.find(privileges::kAllowedByLabel);
-    state.allowed = allowed == labels.end() ? "" : allowed->second;
+    reason = conditions::ValueOf(*answer, conditions::NodeFact::kOwnOutage);
+    state.allowed = conditions::ValueOf(*answer, conditions::NodeFact::kOwnAllowance);
   }
   // Keep the first reason, because each change of the node's description makes the agent open a new
   // session with its manager.
@@ -65,15 +62,12 @@ bool ExecutorHealth::IsUnavailable(const std::string& executor) const {
 
 void ExecutorHealth::Describe(pb::NodeDescription* description) const {
   if (!description->has_engine()) return;
-  constraint::ClearOutages(description);
-  auto& labels = *description->mutable_engine()->mutable_labels();
-  labels.erase(std::string(constraint::kUnavailableLabel));
-  labels.erase(privileges::kAllowedByLabel);
+  conditions::Clear(conditions::FaultKind::kOutage, description);
+  conditions::Clear(conditions::NodeFact::kOwnOutage, description);
+  conditions::Clear(conditions::NodeFact::kOwnAllowance, description);
   for (const auto& [executor, state] : states_) {
-    if (!state.allowed.empty())
-      labels[privileges::kAllowedByLabel + ("." + executor)] = state.allowed;
-    if (state.reason.empty()) continue;
-    labels[std::string(constraint::kUnavailablePrefix) + executor] = state.reason;
+    conditions::SetAllowance(executor, state.allowed, description);
+    conditions::Set({conditions::FaultKind::kOutage, executor}, state.reason, description);
   }
 }
 

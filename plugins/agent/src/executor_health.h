@@ -37,7 +37,7 @@ class ExecutorHealth {
     bool answered = false;  // has answered at least once
     std::optional<SteadyTime> failing_since;
     std::string reason;  // why the executor is unavailable; empty if it is available
-    // The value of the executor's label privileges::kAllowedByLabel, or "" without that label.
+    // The executor's conditions::NodeFact::kOwnAllowance.
     std::string allowed;
   };
 

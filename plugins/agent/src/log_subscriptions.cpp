@@ -4,13 +4,14 @@
 #include <utility>
 #include <vector>
 
+#include "swarmkit/v1/logbroker.calls.h"
+
 namespace swarm::agent {
 
 LogSubscriptions::LogSubscriptions(Parts parts)
     : parts_(std::move(parts)),
-      requests_(parts_.weak_loop, parts_.log,
-                {.method = "/docker.swarmkit.v1.LogBroker/ListenSubscriptions",
-                 .request = Payload(),
+      requests_(parts_.weak_loop, parts_.log, pb::LogBroker::kListenSubscriptions,
+                {.request = Payload(),
                  .backoff = {parts_.options.backoff_initial, parts_.options.backoff_maximum},
                  .on_end = [this](const Status& why) { OnListeningEnd(why); }},
                 [this](const auto& message) { OnMessage(*message); }) {}
@@ -42,7 +43,7 @@ void LogSubscriptions::OnMessage(const pb::SubscriptionMessage& message) {
                              parts_.tasks, parts_.node_id,
                              [this, id](const Status& status) { OnPublishingEnd(id, status); }},
       message);
-  slot->Begin(requests_.channel()->Open("/docker.swarmkit.v1.LogBroker/PublishLogs", {}));
+  slot->Begin(requests_.channel()->Open(pb::LogBroker::kPublishLogs.path, {}));
 }
 
 void LogSubscriptions::OnListeningEnd(const Status& status) {

@@ -4,8 +4,9 @@
 #include <utility>
 
 #include "swarm/bind.h"
+#include "swarm/rpc_typed.h"
 #include "swarm/task_networks.h"
-#include "swarmd/v1/membership.pb.h"
+#include "swarmd/v1/membership.calls.h"
 
 namespace swarm::agent {
 namespace {
@@ -56,12 +57,12 @@ void ManagerSearch::OnNotice(const std::string& address) {
   if (!local_channel_) return;
   ::swarmd::v1::JoinClusterRequest request;
   request.set_address(address);
-  local_channel_->Call("/swarmd.v1.Membership/JoinCluster", {}, Payload::Of(std::move(request)),
-                       [log = log_](const Result<Payload>& reply) {
-                         if (reply.ok()) return;
-                         log.Debug("The address in a leader's notice is not used",
-                                   {{"error", reply.status().message()}});
-                       });
+  CallUnary(*local_channel_, swarmd::v1::Membership::kJoinCluster, {}, std::move(request),
+            [log = log_](const auto& reply) {
+              if (reply.ok()) return;
+              log.Debug("The address in a leader's notice is not used",
+                        {{"error", reply.status().message()}});
+            });
 }
 
 }  // namespace swarm::agent

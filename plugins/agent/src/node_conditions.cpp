@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "base/status_text.h"
+#include "conditions/faults.h"
 
 namespace swarm::agent {
 
@@ -31,14 +32,14 @@ conditions::Messages NodeConditions::Read() {
   return out;
 }
 
-std::map<std::string, std::string> NodeConditions::Labels() noexcept {
+conditions::Faults NodeConditions::OwnFaults() noexcept {
   const std::lock_guard lock(mutex_);
-  return labels_;
+  return own_faults_;
 }
 
-void NodeConditions::SetLabels(std::map<std::string, std::string> labels) {
+void NodeConditions::SetOwnFaults(conditions::Faults faults) {
   const std::lock_guard lock(mutex_);
-  labels_ = std::move(labels);
+  own_faults_ = std::move(faults);
 }
 
 void NodeConditions::DropExpired() {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "conditions/condition.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "swarm/provides.h"
 
 namespace swarm::agent {
@@ -24,8 +24,8 @@ class NodeConditions final : public Provides<conditions::Registry> {
   void Start(Function<void(Status)> done) noexcept override { done({}); }
   void Stop(Function<void()> done) noexcept override { done(); }
   void Set(const void* source, std::string_view name, std::string message) noexcept override;
-  std::map<std::string, std::string> Labels() noexcept override;
-  void SetLabels(std::map<std::string, std::string> labels);
+  conditions::Faults OwnFaults() noexcept override;
+  void SetOwnFaults(conditions::Faults faults);
 
   // Returns each active condition, with the message of its oldest source.
   conditions::Messages Read();
@@ -41,8 +41,8 @@ class NodeConditions final : public Provides<conditions::Registry> {
 
   const Clock& clock_;
   std::mutex mutex_;
-  std::vector<Raised> raised_;                 // guarded by mutex_; the oldest first
-  std::map<std::string, std::string> labels_;  // guarded by mutex_
+  std::vector<Raised> raised_;     // guarded by mutex_; the oldest first
+  conditions::Faults own_faults_;  // guarded by mutex_
 };
 
 }  // namespace swarm::agent

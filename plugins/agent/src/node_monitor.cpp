@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/status_text.h"
-#include "network_report/labels.h"
+#include "conditions/faults.h"
 #include "swarm/bind.h"
 #include "swarm/task_networks.h"
 #include "swarmd/v1/usage.pb.h"
@@ -117,14 +117,14 @@ void NodeMonitor::Publish() {
   }
   if (plugin_conditions_ != nullptr) found.merge(plugin_conditions_->Read());
   published_ = std::move(found);
-  Labels own = OwnLabels();
-  Labels of_networks = NetworkFaults();
-  const bool changed = own != labels_ || of_networks != network_faults_;
-  labels_ = std::move(own);
+  conditions::Faults own = OwnFaults();
+  conditions::Messages of_networks = NetworkFaults();
+  const bool changed = own != own_faults_ || of_networks != network_faults_;
+  own_faults_ = std::move(own);
   network_faults_ = std::move(of_networks);
   SetGauges();
   if (!changed) return;
-  if (plugin_conditions_ != nullptr) plugin_conditions_->SetLabels(labels_);
+  if (plugin_conditions_ != nullptr) plugin_conditions_->SetOwnFaults(own_faults_);
   changed_();
 }
 
@@ -143,27 +143,23 @@ void NodeMonitor::AddLowMemory(conditions::Messages* found) {
   found->emplace(name, std::move(why));
 }
 
-NodeMonitor::Labels NodeMonitor::OwnLabels() const {
+conditions::Faults NodeMonitor::OwnFaults() const {
   constexpr std::size_t kMaxLoggedFaults = 8;
-  Labels out;
+  conditions::Faults out;
   for (const LoggedFault& fault : context_.logger().Faults()) {
     if (out.size() == kMaxLoggedFaults) break;
-    out[std::string(conditions::kLoggedPrefix) + fault.module] =
+    out[{conditions::FaultKind::kLogged, fault.module}] =
         base::StatusText(fault.text, conditions::kLongestMessage);
   }
   for (const auto& [name, message] : published_)
-    out[std::string(conditions::kLabelPrefix) + name] = message;
+    out[{conditions::FaultKind::kCondition, name}] = message;
   return out;
 }
 
-NodeMonitor::Labels NodeMonitor::NetworkFaults() const {
+conditions::Messages NodeMonitor::NetworkFaults() const {
   pb::NodeDescription description;
   if (networks_ != nullptr) networks_->Describe(&description);
-  Labels out;
-  for (const auto& [label, value] : description.engine().labels()) {
-    if (network_report::ReportsFault(label, value)) out[label] = value;
-  }
-  return out;
+  return conditions::UrgentNetworkFacts(description);
 }
 
 void NodeMonitor::SetGauges() {
@@ -191,9 +187,9 @@ void NodeMonitor::SetGauges() {
 }
 
 void NodeMonitor::Describe(pb::NodeDescription* description) const {
-  if (!description->has_engine()) return;
-  conditions::ClearLabels(description);
-  description->mutable_engine()->mutable_labels()->insert(labels_.begin(), labels_.end());
+  conditions::Clear(conditions::FaultKind::kCondition, description);
+  conditions::Clear(conditions::FaultKind::kLogged, description);
+  for (const auto& [fault, message] : own_faults_) conditions::Set(fault, message, description);
 }
 
 void NodeMonitor::Report(::swarmd::v1::UsageReport* report) const {

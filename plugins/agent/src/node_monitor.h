@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "conditions/faults.h"
 #include "disk_space.h"
 #include "node_conditions.h"
 #include "swarm/agent.h"
@@ -36,14 +37,12 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   void Report(::swarmd::v1::UsageReport* report) const;
 
  private:
-  using Labels = std::map<std::string, std::string>;
-
   void OnTick();
   void OnSamples(std::vector<DiskSample> disks);
   void Publish();
   void AddLowMemory(conditions::Messages* found);
-  Labels OwnLabels() const;
-  Labels NetworkFaults() const;
+  conditions::Faults OwnFaults() const;
+  conditions::Messages NetworkFaults() const;
   void SetGauges();
 
   InstanceContext& context_;
@@ -63,8 +62,8 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   std::vector<DiskSample> disks_;        // the fullest first
   conditions::Messages own_conditions_;  // the conditions that this monitor has found
   conditions::Messages published_;
-  Labels labels_;
-  Labels network_faults_;
+  conditions::Faults own_faults_;
+  conditions::Messages network_faults_;
   std::vector<std::shared_ptr<Gauge>> gauges_;
 };
 

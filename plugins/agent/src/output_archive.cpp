@@ -5,7 +5,7 @@
 
 #include "base/task_times.h"
 #include "disk_space.h"
-#include "kit/caller.h"
+#include "model/service.h"
 #include "swarm/task.h"
 #include "task_output/folder.h"
 
@@ -42,13 +42,12 @@ KeptOutput KeptOutputOf(const pb::Task& task, WallTime now) {
   out.set_task_id(task.id());
   out.set_service_id(task.service_id());
   out.set_service_name(task.service_annotations().name());
-  const auto& labels = task.service_annotations().labels();
-  if (labels.contains(access::kStackLabel)) out.set_stack(labels.at(access::kStackLabel));
+  out.set_stack(model::StackOf(task));
   out.set_slot(task.slot());
   const pb::TaskState state = task.status().state();
   const WallTime end = IsTerminal(state) ? base::BoundedTime(task.status().timestamp()) : now;
   out.set_ended_at(end.time_since_epoch().count());
-  out.set_short_lived(state == pb::FAILED || (state == pb::COMPLETE && !task.has_job_iteration()));
+  out.set_short_lived(state == pb::FAILED || (state == pb::COMPLETE && !model::Of(task).IsJob()));
   return out;
 }
 

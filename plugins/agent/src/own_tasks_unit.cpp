@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/task_times.h"
+#include "conditions/task_notes.h"
 #include "local_calls.h"
-#include "reasons/readiness.h"
-#include "slots/hostname.h"
+#include "model/lifecycle.h"
 #include "swarm/times.h"
 #include "task_io/processes.h"
 
@@ -80,7 +80,9 @@ void OwnTasksUnit::Set(const std::string& id, std::shared_ptr<const std::string>
   status.mutable_container()->set_container_id(row.container_id);
   row.task = std::move(task);
   row.status = status.SerializeAsString();
-  if (is_new) row.inherited_hostname = slots::InheritedHostname(row.Parse().annotations());
+  if (is_new)
+    row.inherited_hostname =
+        conditions::NoteOf(row.Parse().annotations(), conditions::SlotNote::kHostname);
 
   // The task may have exited before the agent saw it run.
   const bool exited_unseen =
@@ -162,7 +164,7 @@ own_tasks::Events OwnTasksUnit::ReadEvents(std::uint64_t first) noexcept {
   for (; out.next < end && out.events.size() < kEventsAtOnce; ++out.next) {
     const RecordedEvent& one = events_[out.next - dropped_events_];
     pb::Task task = one.row.Parse();
-    if (one.action == kHealthy && !reasons::HasHealthCheck(task.spec())) continue;
+    if (one.action == kHealthy && !model::HasHealthCheck(task.spec())) continue;
     out.events.push_back({one.action, one.time, std::move(task), one.signal});
   }
   return out;

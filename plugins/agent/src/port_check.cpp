@@ -11,9 +11,10 @@
 
 #include "base/encoding.h"
 #include "base/strings.h"
+#include "conditions/task_status.h"
 #include "mesh/ports.h"
-#include "reasons/readiness.h"
-#include "reasons/reasons.h"
+#include "model/service.h"
+#include "task_runner.h"
 
 namespace swarm::agent {
 namespace {
@@ -74,7 +75,8 @@ bool ReadListeners(FileSystem& files, const std::string& path, std::set<TcpListe
 std::string ClosedPortText(std::uint16_t port, const std::set<TcpListener>& listeners,
                            bool is_loopback_only) {
   constexpr std::size_t kMostListeners = 4;
-  std::string text = reasons::kClosedPortPrefix + std::to_string(port) + " of its domain";
+  std::string text = conditions::TextOf(conditions::TaskReason::kClosedPort) +
+                     std::to_string(port) + " of its domain";
   if (listeners.empty()) return text + ", and listens on no other";
   std::size_t count = 0;
   for (const TcpListener& listener : listeners) {
@@ -93,15 +95,24 @@ std::string ClosedPortText(std::uint16_t port, const std::set<TcpListener>& list
 std::unique_ptr<PortCheck> PortCheck::For(const pb::Task& task, FileSystem& files) {
   std::set<std::uint16_t> ports;
   for (const auto& [target, of_mesh] : mesh::MeshPortsOf(task.endpoint())) ports.insert(target);
-  if (ports.empty()) return nullptr;
-  const auto& labels = task.service_annotations().labels();
-  const auto label = labels.find(reasons::kCheckPortsLabel);
-  if (label != labels.end() && label->second == "false") return nullptr;
-  return std::make_unique<PortCheck>(files, std::move(ports), reasons::HasHealthCheck(task.spec()));
+  if (ports.empty() || !model::Of(task).Value(option::kCheckPorts)) return nullptr;
+  return std::make_unique<PortCheck>(files, std::move(ports), model::HasHealthCheck(task.spec()));
 }
 
 PortCheck::PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started)
     : files_(files), ports_(std::move(ports)), has_finished_starting_(is_started) {}
+
+void PortCheck::Amend(TaskRunner& task, const StepResult& /*result*/, pb::TaskStatus* status) {
+  if (status->state() == pb::RUNNING && !task.is_stopping())
+    LookAfter(task, Look(task.clock().SteadyNow(), status));
+}
+
+void PortCheck::LookAfter(TaskRunner& task, Duration delay) {
+  timer_ = task.loop().After(delay, [this, &task] {
+    const auto fired = std::move(timer_);
+    task.Review();
+  });
+}
 
 Duration PortCheck::Look(SteadyTime now, pb::TaskStatus* status) {
   const std::string table = "/proc/" + std::to_string(status->container().pid()) + "/net/tcp";
@@ -113,10 +124,10 @@ Duration PortCheck::Look(SteadyTime now, pb::TaskStatus* status) {
   for (const TcpListener& listener : listeners) {
     if (!listener.is_loopback()) closed.erase(listener.port);
   }
-  const bool has_failed = reasons::IsUnready(status->state(), status->err());
+  const bool has_failed = conditions::IsUnready(status->state(), status->err());
   if (closed.empty()) {
-    if (reasons::AwaitsPort(status->state(), status->message()))
-      status->set_message(reasons::kStartedMessage);
+    if (conditions::AwaitsPort(status->state(), status->message()))
+      status->set_message(conditions::TextOf(conditions::TaskReason::kStarted));
     if (has_failed) status->clear_err();
     has_finished_starting_ = true;
     closed_since_.reset();

@@ -1,6 +1,6 @@
 // Finds out whether a task listens on the ports of its domains. It reads the kernel's tables, so
 // the application sees no connection, and the message can say where the task listens instead.
-// Threading: one user at a time.
+// Threading: [loop].
 #pragma once
 
 #include <cstdint>
@@ -10,13 +10,11 @@
 
 #include "swarm/files.h"
 #include "swarm/runtime.h"
-#include "swarmkit/v1/objects.pb.h"
+#include "task_step.h"
 
 namespace swarm::agent {
 
-namespace pb = ::docker::swarmkit::v1;
-
-class PortCheck {
+class PortCheck final : public TaskStep {
  public:
   // Returns null if the task has nothing to check.
   static std::unique_ptr<PortCheck> For(const pb::Task& task, FileSystem& files);
@@ -24,16 +22,23 @@ class PortCheck {
   // starting, so a closed port counts as an error sooner.
   PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started);
 
+  void OnBegin(TaskRunner& task) override { LookAfter(task, Duration::zero()); }
+  // The first report of a running task must not pass for one with open ports.
+  void Amend(TaskRunner& task, const StepResult& result, pb::TaskStatus* status) override;
+
   // Checks the ports, and sets or clears the "closed port" message and error
-  // (reasons/readiness.h) in the status of the running task. Returns the time until the next
+  // (conditions/task_status.h) in the status of the running task. Returns the time until the next
   // check.
   Duration Look(SteadyTime now, pb::TaskStatus* status);
 
  private:
+  void LookAfter(TaskRunner& task, Duration delay);
+
   FileSystem& files_;
   const std::set<std::uint16_t> ports_;
   bool has_finished_starting_;
   std::optional<SteadyTime> closed_since_;
+  std::unique_ptr<Timer> timer_;
 };
 
 }  // namespace swarm::agent

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "swarm/rpc_typed.h"
+#include "swarmkit/v1/dispatcher.calls.h"
 
 namespace swarm::agent {
 namespace {
@@ -79,9 +80,8 @@ void Reporter::Send() {
   if (sent_.empty()) return;
   CallOptions options;
   options.timeout = kTimeout;
-  call_ = CallUnary<pb::UpdateTaskStatusResponse>(
-      *channel_, "/docker.swarmkit.v1.Dispatcher/UpdateTaskStatus", std::move(options),
-      std::move(request),
+  call_ = CallUnary(
+      *channel_, pb::Dispatcher::kUpdateTaskStatus, std::move(options), std::move(request),
       Bind(weak_loop_, weak_from_this(), [this, generation = generation_](const auto& reply) {
         OnReply(generation, reply.status());
       }));

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <filesystem>
 #include <map>
 #include <string>
@@ -10,8 +9,7 @@
 #include <vector>
 
 #include "base/strings.h"
-#include "jobs/completion.h"
-#include "swarm/times.h"
+#include "model/service.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::agent {
@@ -53,11 +51,11 @@ std::string MountKey(std::string path) {
 // server.
 bool IsLocalFolder(const std::string& folder, const MountPoints& points) {
   if (!points.contains("/")) return false;
-  const std::filesystem::path whole = volumes::CleanPath(folder);
+  const std::filesystem::path whole = model::CleanPath(folder);
   std::deque<std::filesystem::path> names(whole.begin(), whole.end());
   std::filesystem::path reached;
   for (int links = 0; !names.empty();) {
-    const std::filesystem::path next = volumes::CleanPath(reached / names.front());
+    const std::filesystem::path next = model::CleanPath((reached / names.front()).native());
     names.pop_front();
     const auto point = points.find(MountKey(next));
     if (point != points.end() && !point->second) return false;
@@ -79,16 +77,17 @@ bool IsLocalFolder(const std::string& folder, const MountPoints& points) {
 bool IsLocalVolume(const NodeVolume& volume, const MountPoints& points) {
   if (!volume.driver().empty() && volume.driver() != "local") return false;
   if (volume.options().empty()) return true;
-  const std::string folder = volumes::BoundFolder(volume);
+  const std::string folder = model::BoundFolder(volume.driver(), volume.options());
   if (!folder.empty()) return IsLocalFolder(folder, points);
   const auto type = volume.options().find("type");
   return type != volume.options().end() && type->second == "tmpfs";
 }
 
-bool IsLocalMount(const pb::Mount& mount, const VolumeLists& lists, const MountPoints& points) {
-  if (mount.type() == pb::Mount::TMPFS) return true;
-  if (mount.type() == pb::Mount::BIND) return IsLocalFolder(mount.source(), points);
-  if (mount.type() != pb::Mount::VOLUME) return false;
+bool IsLocalMount(const model::Mount& mount, const VolumeLists& lists, const MountPoints& points) {
+  using enum model::Mount::Kind;
+  if (mount.Is(kMemory)) return true;
+  if (mount.Is(kFolder)) return IsLocalFolder(mount.folder(), points);
+  if (!mount.Is(kVolume) && !mount.Is(kAnonymous)) return false;
   // Check the existing volume too: it keeps its driver options even if the mount names none.
   for (const auto& list : lists) {
     if (!list.ok()) continue;
@@ -96,47 +95,42 @@ bool IsLocalMount(const pb::Mount& mount, const VolumeLists& lists, const MountP
       if (volume.name() == mount.source() && !IsLocalVolume(volume, points)) return false;
     }
   }
-  return IsLocalVolume(volumes::VolumeOf(mount), points);
+  return IsLocalVolume(volumes::VolumeOf(mount.spec()), points);
 }
 
 }  // namespace
 
 std::optional<Duration> RestartDelayOf(const pb::Task& task, pb::TaskState state,
                                        const RestartHistory& history, SteadyTime ended) {
-  const pb::RestartPolicy& policy = task.spec().restart();
-  const auto condition = task.spec().has_restart() ? policy.condition() : pb::RestartPolicy::ANY;
+  const model::Restart policy = model::Of(task).restart();
   // A task that has never started here is left to the managers, to be tried on another node.
-  const bool failed = state == pb::FAILED || (state == pb::REJECTED && history.count > 0);
-  const bool wanted = condition == pb::RestartPolicy::ANY
-                          ? failed || state == pb::COMPLETE
-                          : failed && condition == pb::RestartPolicy::ON_FAILURE;
-  if (!wanted) return std::nullopt;
-  if (!failed && jobs::MayComplete(task.service_annotations())) return std::nullopt;
-  const Duration window = ToDuration(policy.window());
+  const bool has_run =
+      state == pb::FAILED || state == pb::COMPLETE || (state == pb::REJECTED && history.count > 0);
+  if (!has_run || !policy.Follows(state)) return std::nullopt;
   std::uint64_t attempts = history.count;
-  if (window > Duration::zero()) {
+  if (policy.window > Duration::zero()) {
     attempts = static_cast<std::uint64_t>(std::ranges::count_if(
-        history.times, [ended, window](SteadyTime time) { return ended - time < window; }));
+        history.times, [&](SteadyTime time) { return policy.Counts(ended - time); }));
   }
-  if (policy.max_attempts() > 0 && attempts >= policy.max_attempts()) return std::nullopt;
-  return policy.has_delay() ? ToDuration(policy.delay()) : std::chrono::seconds(5);
+  return policy.AllowsAnother(attempts) ? std::optional(policy.delay) : std::nullopt;
 }
 
 void RecordRestart(const pb::Task& task, SteadyTime now, RestartHistory* history) {
   history->count += 1;
   history->times.push_back(now);
-  if (history->times.size() > task.spec().restart().max_attempts()) history->times.pop_front();
+  if (history->times.size() > model::RestartOf(task.spec()).max_attempts)
+    history->times.pop_front();
 }
 
 Status CheckStorageIsLocal(const pb::Task& task, const VolumeLists& lists,
                            std::string_view mount_table) {
   const MountPoints points = ParseMountPoints(mount_table);
-  for (const pb::Mount& mount : task.spec().container().mounts()) {
+  for (const model::Mount& mount : model::Of(task).Mounts()) {
     // The managers attach and detach a cluster volume, even a read-only one.
-    const bool harmless = mount.readonly() && mount.type() != pb::Mount::CLUSTER;
+    const bool harmless = !mount.writable() && !mount.Is(model::Mount::Kind::kCluster);
     if (harmless || IsLocalMount(mount, lists, points)) continue;
     return {Code::kFailedPrecondition,
-            "its replacement on another node may use the same storage at " + mount.target()};
+            "its replacement on another node may use the same storage at " + mount.spec().target()};
   }
   return Status::Ok();
 }

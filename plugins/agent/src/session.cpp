@@ -6,14 +6,11 @@
 
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
+#include "swarmkit/v1/dispatcher.calls.h"
 
 namespace swarm::agent {
 namespace {
 
-constexpr std::string_view kSession = "/docker.swarmkit.v1.Dispatcher/Session";
-constexpr std::string_view kHeartbeat = "/docker.swarmkit.v1.Dispatcher/Heartbeat";
-constexpr std::string_view kAssignments = "/docker.swarmkit.v1.Dispatcher/Assignments";
-constexpr std::string_view kTasks = "/docker.swarmkit.v1.Dispatcher/Tasks";
 // A manager that asks for less is misconfigured; obeying would be calling without pause.
 constexpr Duration kShortestPeriod = std::chrono::milliseconds(50);
 
@@ -28,7 +25,7 @@ void Session::Open(const pb::NodeDescription& description, const std::string& pr
     Fail({Code::kDeadlineExceeded, "session initiation timed out"});
   });
   session_ = Inbound<pb::SessionMessage>::Open(
-      *parts_.channel, kSession, std::move(request), parts_.weak_loop,
+      *parts_.channel, pb::Dispatcher::kSession.path, std::move(request), parts_.weak_loop,
       [this](auto message) { OnMessage(*message); }, [this](Status status) { Fail(status); });
 }
 
@@ -53,8 +50,8 @@ void Session::Beat() {
   request.set_session_id(id_);
   CallOptions options;
   options.timeout = parts_.options.rpc_timeout;
-  beat_ = CallUnary<pb::HeartbeatResponse>(
-      *parts_.channel, kHeartbeat, std::move(options), std::move(request),
+  beat_ = CallUnary(
+      *parts_.channel, pb::Dispatcher::kHeartbeat, std::move(options), std::move(request),
       Bind(parts_.weak_loop, weak_from_this(), [this](const auto& reply) { OnBeat(reply); }));
 }
 
@@ -85,7 +82,7 @@ void Session::OpenAssignments() {
   request.set_session_id(id_);
   applied_.clear();
   assignments_ = Inbound<pb::AssignmentsMessage>::Open(
-      *parts_.channel, kAssignments, std::move(request), parts_.weak_loop,
+      *parts_.channel, pb::Dispatcher::kAssignments.path, std::move(request), parts_.weak_loop,
       [this](auto message) { OnAssignments(*message); },
       [this](Status status) { OnAssignmentsEnd(status); });
 }
@@ -122,7 +119,7 @@ void Session::OpenTasks() {
   pb::TasksRequest request;
   request.set_session_id(id_);
   tasks_ = Inbound<pb::TasksMessage>::Open(
-      *parts_.channel, kTasks, std::move(request), parts_.weak_loop,
+      *parts_.channel, pb::Dispatcher::kTasks.path, std::move(request), parts_.weak_loop,
       [this](auto message) { OnTasks(*message); }, [this](Status status) { Fail(status); });
 }
 

@@ -3,9 +3,9 @@
 #include <string>
 #include <utility>
 
-#include "constraint/availability.h"
+#include "conditions/faults.h"
+#include "conditions/reboot.h"
 #include "core.h"
-#include "reasons/node_shutdown.h"
 
 namespace swarm::agent {
 namespace {
@@ -32,10 +32,10 @@ void Core::StopTasks(Function<void(Duration)> begun, Function<void()> done) {
 
 void Core::DescribeShutdown(pb::NodeDescription* description) const {
   if (!shutting_down_) return;
-  auto& labels = *description->mutable_engine()->mutable_labels();
-  labels[std::string(reasons::kShuttingDownLabel)] = "true";
+  conditions::AnnounceReboot(description);
   for (const auto& [name, executor] : parts_.parameters.executors) {
-    labels[std::string(constraint::kUnavailablePrefix) + name] = "the machine is shutting down";
+    conditions::Set({conditions::FaultKind::kOutage, name}, "the machine is shutting down",
+                    description);
   }
 }
 

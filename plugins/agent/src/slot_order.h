@@ -7,11 +7,11 @@
 #include <unordered_map>
 #include <vector>
 
-#include "start_step.h"
+#include "task_step.h"
 
 namespace swarm::agent {
 
-class SlotOrder final : public StartStep {
+class SlotOrder final : public TaskStep {
  public:
   void Add(const pb::Task& task, const Circumstances& circumstances) override;
   Status Check(const std::string& task_id, bool starts) override;

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/status_text.h"
-#include "reasons/reasons.h"
+#include "conditions/task_status.h"
 
 namespace swarm::agent {
 namespace {
@@ -21,7 +21,8 @@ Step NextStep(pb::TaskState state, pb::TaskState desired) {
   // These act even when they are where the task is to stay: being there means being at it.
   if (state >= pb::RUNNING) return {false, Operation::kWait, pb::COMPLETE, "finished"};
   if (state >= pb::STARTING)
-    return {false, Operation::kStart, pb::RUNNING, reasons::kStartedMessage};
+    return {false, Operation::kStart, pb::RUNNING,
+            conditions::TextOf(conditions::TaskReason::kStarted)};
   if (state == pb::PREPARING) return {false, Operation::kPrepare, pb::READY, "prepared"};
   if (state == desired) return kNothing;
   if (state >= pb::READY) return {false, Operation::kNone, pb::STARTING, "starting"};

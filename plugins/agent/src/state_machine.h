@@ -16,7 +16,7 @@ struct Step {
   Operation operation = Operation::kNone;
   // After the operation, or at once when there is none.
   pb::TaskState next = pb::NEW;
-  const char* message = "";
+  std::string message = {};
 };
 
 // States compare as numbers, so that unknown ones in between have a meaning.

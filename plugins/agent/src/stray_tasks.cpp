@@ -12,7 +12,8 @@
 
 #include "base/fd.h"
 #include "base/strings.h"
-#include "reasons/reasons.h"
+#include "conditions/task_status.h"
+#include "model/service.h"
 #include "swarm/controller_base.h"
 #include "swarm/times.h"
 #include "volumes/delegating_store.h"
@@ -139,9 +140,10 @@ std::unique_ptr<Controller> HoldExternalTask(const pb::Task& task, const std::st
 void MarkMissingExecutor(bool missing, pb::TaskStatus* status) {
   if (status->state() != pb::RUNNING) return;
   if (missing) {
-    status->set_message(std::string(reasons::kExecutorMissingMessage));
-  } else if (reasons::ReasonOfMessage(status->message()) == reasons::TaskReason::kExecutorMissing) {
-    status->set_message(reasons::kStartedMessage);
+    status->set_message(conditions::TextOf(conditions::TaskReason::kExecutorMissing));
+  } else if (conditions::ReasonOfMessage(status->message()) ==
+             conditions::TaskReason::kExecutorMissing) {
+    status->set_message(conditions::TextOf(conditions::TaskReason::kStarted));
     status->clear_err();
   }
 }
@@ -174,10 +176,8 @@ std::unique_ptr<Controller> StrayTasks::Control(const pb::Task& task, const std:
     }
   }
   if (processes.empty()) return nullptr;
-  const pb::ContainerSpec& spec = task.spec().container();
-  const Duration grace = spec.has_stop_grace_period() ? ToDuration(spec.stop_grace_period())
-                                                      : std::chrono::seconds(10);
-  return std::make_unique<StrayController>(std::move(loop), std::move(processes), grace, executor);
+  return std::make_unique<StrayController>(std::move(loop), std::move(processes),
+                                           model::Of(task).grace(), executor);
 }
 
 }  // namespace swarm::agent

@@ -15,9 +15,6 @@
 
 namespace swarm::agent {
 
-// Marks external tasks (see HasExternalTasks) in the file in which the agent stores its tasks.
-inline constexpr std::string_view kExternalTaskLabel = "swarm.external-task";
-
 // Returns whether the executor's tasks are external: they keep running without the executor, and
 // StrayTasks cannot find their processes.
 bool HasExternalTasks(const Executor* executor);
@@ -27,7 +24,7 @@ bool HasExternalTasks(const Executor* executor);
 std::unique_ptr<Controller> HoldExternalTask(const pb::Task& task, const std::string& executor,
                                              std::shared_ptr<Loop> loop);
 
-// Sets or clears reasons::kExecutorMissingMessage in the status.
+// Sets or clears the reason kExecutorMissing in the status.
 void MarkMissingExecutor(bool missing, pb::TaskStatus* status);
 
 class StrayTasks {

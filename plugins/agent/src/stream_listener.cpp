@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "stream_server.h"
+#include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::agent {
 namespace {
@@ -17,10 +18,8 @@ constexpr int kManagerPicks = 64;
 
 StreamListener::StreamListener(Parts parts)
     : parts_(std::move(parts)),
-      orders_(parts_.weak_loop, parts_.log,
-              {.method = "/swarmd.v1.TaskStreamBroker/Listen",
-               .request = Payload(),
-               .on_end = [this](const Status& why) { OnListeningEnd(why); }},
+      orders_(parts_.weak_loop, parts_.log, swarmd::v1::TaskStreamBroker::kListen,
+              {.request = Payload(), .on_end = [this](const Status& why) { OnListeningEnd(why); }},
               [this](const auto& order) {
                 failed_rounds_ = 0;
                 if (!order->id().empty()) Attach(order->id());

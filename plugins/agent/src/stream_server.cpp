@@ -7,6 +7,7 @@
 #include "jobs/one_off.h"
 #include "swarm/bind.h"
 #include "swarm/times.h"
+#include "swarmd/v1/task_streams.calls.h"
 #include "task_io/attachable.h"
 #include "task_io/user_files.h"
 
@@ -49,7 +50,7 @@ Result<Interface*> InterfaceOf(Controller* controller, const std::string& task_i
 }  // namespace
 
 void StreamServer::Attach(const std::string& order_id) {
-  auto stream = parts_.channel->Open("/swarmd.v1.TaskStreamBroker/Attach", {});
+  auto stream = parts_.channel->Open(swarmd::v1::TaskStreamBroker::kAttach.path, {});
   task_link::Frame frame;
   frame.set_order_id(order_id);
   stream->Send(Payload::Of(std::move(frame)), [](bool) {});

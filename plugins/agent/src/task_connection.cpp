@@ -1,7 +1,10 @@
 #include "task_connection.h"
 
 #include <chrono>
+#include <functional>
 #include <utility>
+
+#include "task_runner.h"
 
 namespace swarm::agent {
 namespace {
@@ -12,56 +15,29 @@ constexpr Duration kLongestDisconnection = std::chrono::seconds(4);
 
 }  // namespace
 
-TaskConnection::TaskConnection(Loop& loop, std::weak_ptr<Loop> weak_loop, TaskNetworks& networks,
-                               std::string task_id, bool known)
-    : loop_(loop),
-      weak_loop_(std::move(weak_loop)),
-      networks_(networks),
-      task_id_(std::move(task_id)),
-      stage_(known ? Stage::kKnown : Stage::kUnknown) {}
-
-void TaskConnection::Announce() {
-  if (stage_ > Stage::kKnown || std::exchange(announced_, true)) return;
-  stage_ = Stage::kKnown;
+Async<Status> TaskConnection::AfterStart(TaskRunner& /*task*/) {
+  known_ = true;
   networks_.Announce(task_id_);
+  co_return {};
 }
 
-bool TaskConnection::Withdraw(Function<void()> then) {
-  if (stage_ == Stage::kKnown) {
-    stage_ = Stage::kWithdrawing;
-    networks_.Withdraw(task_id_, CallbackToAdvance(Stage::kWithdrawn));
-  }
-  if (stage_ != Stage::kWithdrawing) return true;
-  then_ = std::move(then);
-  return false;
+Async<Status> TaskConnection::BeforeStop(TaskRunner& task) {
+  if (!std::exchange(known_, false)) co_return {};
+  const Future<Status> over;
+  const auto done = std::bind_front(over.Callback(), Status());
+  const auto timeout = task.loop().After(kLongestWithdrawal, done);
+  networks_.Withdraw(task_id_, done);
+  co_return co_await over;
 }
 
-bool TaskConnection::Disconnect(Function<void()> then) {
-  if (stage_ < Stage::kDisconnecting) {
-    // The task has exited by itself, so there is no reason to wait for the withdrawal.
-    if (stage_ == Stage::kKnown) networks_.Withdraw(task_id_, [] {});
-    stage_ = Stage::kDisconnecting;
-    networks_.Disconnect(task_id_, CallbackToAdvance(Stage::kDisconnected));
-  }
-  if (stage_ == Stage::kDisconnected) return true;
-  then_ = std::move(then);
-  return false;
-}
-
-Function<void()> TaskConnection::CallbackToAdvance(Stage next) {
-  const Duration longest = next == Stage::kWithdrawn ? kLongestWithdrawal : kLongestDisconnection;
-  timeout_ = loop_.After(longest, [this, next] {
-    auto fired = std::move(timeout_);
-    AdvanceTo(next);
-  });
-  return Bind(weak_loop_, weak_from_this(), [this, next] { AdvanceTo(next); });
-}
-
-void TaskConnection::AdvanceTo(Stage next) {
-  if (stage_ >= next) return;
-  stage_ = next;
-  timeout_.reset();
-  if (then_) std::exchange(then_, nullptr)();
+Async<Status> TaskConnection::AfterExit(TaskRunner& task) {
+  // The task has exited by itself, so there is no reason to wait for the withdrawal.
+  if (std::exchange(known_, false)) networks_.Withdraw(task_id_, [] {});
+  const Future<Status> over;
+  const auto done = std::bind_front(over.Callback(), Status());
+  const auto timeout = task.loop().After(kLongestDisconnection, done);
+  networks_.Disconnect(task_id_, done);
+  co_return co_await over;
 }
 
 }  // namespace swarm::agent

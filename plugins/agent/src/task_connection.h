@@ -1,54 +1,28 @@
-// Drives a task through TaskNetworks: Announce makes it a backend of its service, Withdraw reverses
-// that, and Disconnect detaches it. The task's executor has already connected the task.
+// Drives a task through TaskNetworks: it is a backend of its service while it runs, and is detached
+// after its exit. The task's executor has already connected the task.
 // Threading: [loop].
 #pragma once
 
-#include <cstdint>
-#include <memory>
 #include <string>
 
-#include "swarm/bind.h"
-#include "swarm/function.h"
-#include "swarm/runtime.h"
 #include "swarm/task_networks.h"
+#include "task_step.h"
 
 namespace swarm::agent {
 
-class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
+class TaskConnection final : public TaskStep {
  public:
-  // `known` means that the task has run before, so other nodes may already know it.
-  TaskConnection(Loop& loop, std::weak_ptr<Loop> weak_loop, TaskNetworks& networks,
-                 std::string task_id, bool known);
+  TaskConnection(TaskNetworks& networks, const pb::Task& task)
+      : networks_(networks), task_id_(task.id()), known_(task.status().state() == pb::RUNNING) {}
 
-  void Announce();
-  // Each returns true if the step is already complete. Otherwise `then` runs on completion, or
-  // after a timeout.
-  bool Withdraw(Function<void()> then);
-  bool Disconnect(Function<void()> then);
+  Async<Status> AfterStart(TaskRunner& task) override;
+  Async<Status> BeforeStop(TaskRunner& task) override;
+  Async<Status> AfterExit(TaskRunner& task) override;
 
  private:
-  enum class Stage : std::uint8_t {
-    kUnknown,
-    kKnown,
-    kWithdrawing,
-    kWithdrawn,
-    kDisconnecting,
-    kDisconnected
-  };
-
-  // Returns a callback, for any thread, that advances to `next`. A timer does so if the callback is
-  // not called in time.
-  Function<void()> CallbackToAdvance(Stage next);
-  void AdvanceTo(Stage next);
-
-  Loop& loop_;
-  const std::weak_ptr<Loop> weak_loop_;
   TaskNetworks& networks_;
   const std::string task_id_;
-  Stage stage_;
-  bool announced_ = false;
-  std::unique_ptr<Timer> timeout_;
-  Function<void()> then_;
+  bool known_;  // other nodes may send requests to the task
 };
 
 }  // namespace swarm::agent

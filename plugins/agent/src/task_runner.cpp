@@ -5,10 +5,11 @@
 #include <utility>
 
 #include "base/status_text.h"
+#include "conditions/task_status.h"
 #include "gotext/runes.h"
-#include "reasons/node_shutdown.h"
-#include "reasons/readiness.h"
 #include "swarm/progress.h"
+#include "swarm/task.h"
+#include "task_output/removes_at_stop.h"
 
 namespace swarm::agent {
 namespace {
@@ -48,27 +49,19 @@ void TaskRunner::Begin() {
     source->SetProgressHandler(Bind(parts_.weak_loop, weak_from_this(),
                                     [this](std::string text) { OnProgress(std::move(text)); }));
   }
-  if (parts_.ports) CheckPortsAfter(Duration::zero());
+  for (const auto& step : steps()) step->OnBegin(*this);
   Run();
 }
 
-void TaskRunner::CheckPorts() {
-  if (parts_.ports && status_.state() == pb::RUNNING && desired_ < pb::SHUTDOWN && !closing_)
-    CheckPortsAfter(parts_.ports->Look(parts_.clock.SteadyNow(), &status_));
-}
-
-void TaskRunner::CheckPortsAfter(Duration delay) {
-  port_timer_ = parts_.loop.After(delay, [this] {
-    const auto fired = std::move(port_timer_);
-    const pb::TaskStatus before = status_;
-    CheckPorts();
-    Publish(before);
-  });
+void TaskRunner::Review() {
+  const pb::TaskStatus before = status_;
+  for (const auto& step : steps()) step->Amend(*this, StepResult::Ok(), &status_);
+  Publish(before);
 }
 
 void TaskRunner::OnProgress(std::string text) {
   if (running_ == Operation::kNone || closing_) return;
-  if (reasons::IsUnready(status_.state(), text)) {
+  if (conditions::IsUnready(status_.state(), text)) {
     const pb::TaskStatus before = status_;
     status_.set_err(base::StatusText(text));
     return Publish(before);
@@ -92,10 +85,11 @@ void TaskRunner::PublishProgress() {
 
 void TaskRunner::Run() {
   if (running_ != Operation::kNone || retry_) return;
+  if (hooks_[kBeforeRemoval] && hooks_[kBeforeRemoval]->busy()) return;
   if (closing_) return ContinueClosing();
-  if (held_ && desired_ < pb::SHUTDOWN) return;
+  if (!is_stopping() && std::ranges::any_of(steps(), &TaskStep::Holds)) return;
   while (true) {
-    Step step = NextStep(status_.state(), desired_);
+    Step step = NextStep(status_.state(), failure_.ok() ? desired_ : pb::SHUTDOWN);
     if (step.nothing) {
       if (status_.state() >= pb::COMPLETE) update_.reset();  // nothing begins any more
       return;
@@ -108,10 +102,17 @@ void TaskRunner::Run() {
   }
 }
 
+void TaskRunner::RunSoon() {
+  parts_.loop.Post(Bind(weak_from_this(), [this] { Run(); }));
+}
+
 bool TaskRunner::IsReady(const Step& step) {
   const bool begins = step.operation == Operation::kPrepare || step.operation == Operation::kStart;
-  if (!begins) return true;
-  const Status missing = parts_.ready(step.operation);
+  if (!begins || parts_.stray) return true;
+  Status missing;
+  for (const auto& one : steps()) {
+    if (missing.ok()) missing = one->Check(parts_.task_id, step.operation == Operation::kStart);
+  }
   if (!std::exchange(waited_, !missing.ok()) && missing.ok()) return true;
   const pb::TaskStatus before = status_;
   status_.set_err(base::StatusText(missing.message()));
@@ -119,18 +120,49 @@ bool TaskRunner::IsReady(const Step& step) {
   return missing.ok();
 }
 
-bool TaskRunner::IsWithdrawn() {
-  return !parts_.connection || parts_.connection->Withdraw([weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->Run();
-  });
+bool TaskRunner::HasRun(Hook hook) {
+  std::optional<AsyncSlot>& calls = hooks_.at(hook);
+  if (!calls) {
+    calls.emplace(parts_.scope).Run(CallSteps(hook), [this](Status status) {
+      if (!status.ok()) failure_ = std::move(status);
+      RunSoon();
+    });
+  }
+  if (calls->busy()) return false;
+  calls->Cancel();  // frees the ended coroutine, because a node may have very many tasks
+  return true;
+}
+
+Async<Status> TaskRunner::CallSteps(Hook hook) {
+  static constexpr std::array kFunctions = {&TaskStep::AfterStart, &TaskStep::BeforeStop,
+                                            &TaskStep::AfterExit, &TaskStep::BeforeRemoval};
+  const std::size_t count = steps().size();
+  for (std::size_t i = 0; i < count; ++i) {
+    TaskStep& step = *steps()[hook == kBeforeStop ? count - 1 - i : i];
+    const Status status = co_await (step.*kFunctions.at(hook))(*this);
+    if (status.ok()) continue;
+    if (hook == kAfterStart) co_return status;
+    parts_.log.Warn("A step at the end of a task failed", {{"error", status.message()}});
+  }
+  co_return Status::Ok();
+}
+
+bool TaskRunner::IsReadyToStop() {
+  if (hooks_[kAfterStart]) hooks_[kAfterStart]->Cancel();
+  return IsTerminal(status_.state()) || HasRun(kBeforeStop);
 }
 
 void TaskRunner::Launch(const Step& step) {
+  if (step.operation == Operation::kShutdown) {
+    if (!IsReadyToStop()) return;
+    if (desired_ == pb::REMOVE && update_ && !hooks_[kBeforeRemoval] &&
+        dynamic_cast<task_output::RemovesAtStop*>(controller_.get()) != nullptr)
+      return StopAndKeepTraces(step);
+  } else if (started_ || step.operation == Operation::kWait) {
+    if (!HasRun(kAfterStart) || !failure_.ok()) return;
+    if (started_) return Conclude(step, *std::exchange(started_, std::nullopt));
+  }
   if (!IsReady(step)) return;
-  if (step.operation == Operation::kShutdown && !IsWithdrawn()) return;
-  if (step.operation == Operation::kShutdown && before_removal_ && update_)
-    return StopAndKeepTraces(step);
-  if (step.operation == Operation::kWait && parts_.connection) parts_.connection->Announce();
   if (update_) {
     auto task = std::exchange(update_, nullptr);
     if (Status updated = controller_->Update(*task); !updated.ok()) {
@@ -154,7 +186,7 @@ void TaskRunner::Launch(const Step& step) {
   }
 }
 
-// The step itself follows when the hook has ended.
+// The stop that removes the task follows when the steps have ended BeforeRemoval.
 void TaskRunner::StopAndKeepTraces(const Step& step) {
   pb::Task kept = *update_;
   kept.set_desired_state(pb::SHUTDOWN);
@@ -162,33 +194,38 @@ void TaskRunner::StopAndKeepTraces(const Step& step) {
   running_ = Operation::kShutdown;
   controller_->Shutdown(Bind(parts_.weak_loop, weak_from_this(), [this, step](StepResult result) {
     if (!result.status.ok()) return OnDone(step, std::move(result));
-    std::exchange(before_removal_, nullptr)(*controller_, Bind(weak_from_this(), [this] {
-      running_ = Operation::kNone;
-      cancelled_ = false;
-      Run();
-    }));
+    running_ = Operation::kNone;
+    cancelled_ = false;
+    if (HasRun(kBeforeRemoval)) Run();
   }));
 }
 
 void TaskRunner::OnDone(const Step& step, StepResult result) {
   running_ = Operation::kNone;
   if (!controller_) return;
+  if (step.operation != Operation::kStart || !result.status.ok() || is_stopping())
+    return Conclude(step, result);
+  started_ = std::move(result);
+  Run();
+}
+
+void TaskRunner::Conclude(const Step& step, const StepResult& result) {
   const pb::TaskStatus before = status_;
   Outcome outcome = ApplyResult(step, result, &status_, std::exchange(cancelled_, false));
   cannot_stop_ = step.operation == Operation::kShutdown && outcome == Outcome::kRetry;
-  if (with_node_ && status_.state() == pb::SHUTDOWN) {
-    const bool complete = may_complete_ && result.exit_code == 0;
-    if (complete) status_.set_state(pb::COMPLETE);
-    status_.set_message(complete ? "finished" : std::string(reasons::kNodeShutDownMessage));
+  // No manager has asked for this stop.
+  if (!failure_.ok() && status_.state() == pb::SHUTDOWN && desired_ < pb::SHUTDOWN) {
+    status_.set_state(pb::FAILED);
+    status_.set_message(before.message());
+    status_.set_err(base::StatusText(failure_.message()));
   }
   Observe(result);
-  // The first report of a running task must not pass for one with open ports.
-  CheckPorts();
+  for (const auto& one : steps()) one->Amend(*this, result, &status_);
   Publish(before);
   progress_.clear();
   // The operation may have ended without a change of the status.
   if (std::exchange(progress_shown_, false) && !closing_) parts_.progressed(status_);
-  if (status_.state() >= pb::COMPLETE && parts_.connection) parts_.connection->Disconnect(nullptr);
+  if (IsTerminal(status_.state())) HasRun(kAfterExit);
   if (outcome == Outcome::kRetry) return Retry();
   backoff_.Reset();
   Run();
@@ -219,16 +256,8 @@ void TaskRunner::Update(std::unique_ptr<pb::Task> task) {
   Reconsider();
 }
 
-void TaskRunner::Hold(bool held) {
-  held_ = held;
-  if (!held) Run();
-}
-
-void TaskRunner::StopWithNode(bool may_complete) {
-  if (closing_ || desired_ >= pb::SHUTDOWN) return;
+void TaskRunner::Stop() {
   desired_ = pb::SHUTDOWN;
-  with_node_ = true;
-  may_complete_ = may_complete;
   Reconsider();
 }
 
@@ -255,23 +284,21 @@ void TaskRunner::Close(bool remove, Function<void()> done) {
   retry_.reset();
   progress_pause_.reset();
   if (running_ != Operation::kNone) return CancelOperation();
-  parts_.loop.Post([weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->Run();
-  });
+  RunSoon();
 }
 
 void TaskRunner::ContinueClosing() {
   if (!remove_) return LetGo();
-  if (IsWithdrawn()) RemoveTraces(kRemoveAttempts);
+  if (!removed_) {
+    if (IsReadyToStop() && HasRun(kBeforeRemoval)) RemoveTraces(kRemoveAttempts);
+  } else if (HasRun(kAfterExit)) {
+    // The task goes only now, so that a node that leaves its cluster leaves nothing behind.
+    LetGo();
+  }
 }
 
 void TaskRunner::RemoveTraces(int attempts_left) {
   running_ = Operation::kShutdown;  // not to be interrupted
-  if (before_removal_) {
-    return std::exchange(before_removal_, nullptr)(
-        *controller_,
-        Bind(weak_from_this(), [this, attempts_left] { RemoveTraces(attempts_left); }));
-  }
   controller_->Remove(
       Bind(parts_.weak_loop, weak_from_this(), [this, attempts_left](const StepResult& result) {
         OnRemoved(attempts_left, result.status);
@@ -279,26 +306,22 @@ void TaskRunner::RemoveTraces(int attempts_left) {
 }
 
 void TaskRunner::OnRemoved(int attempts_left, const Status& status) {
-  if (status.ok()) return Disconnect();
-  parts_.log.Warn("Removing a task failed", {{"error", status.ToString()}});
-  removal_failed_ = attempts_left <= 1;
-  if (removal_failed_) return Disconnect();
+  if (!status.ok()) parts_.log.Warn("Removing a task failed", {{"error", status.ToString()}});
+  if (status.ok() || attempts_left <= 1) {
+    removed_ = true;
+    removal_failed_ = !status.ok();
+    running_ = Operation::kNone;
+    return Run();
+  }
   retry_ = parts_.loop.After(parts_.retry_initial, [this, attempts_left] {
     auto fired = std::move(retry_);
     RemoveTraces(attempts_left - 1);
   });
 }
 
-// The task goes only afterwards, so that a node that leaves its cluster leaves nothing behind.
-void TaskRunner::Disconnect() {
-  const auto let_go = [weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->LetGo();
-  };
-  if (!parts_.connection || parts_.connection->Disconnect(let_go)) LetGo();
-}
-
 void TaskRunner::LetGo() {
   running_ = Operation::kShutdown;
+  for (auto& calls : hooks_) calls.reset();
   controller_->Close(Bind(parts_.weak_loop, weak_from_this(), [this] {
     controller_.reset();
     if (closed_) std::exchange(closed_, nullptr)();

@@ -6,7 +6,7 @@
 #include "node_monitor.h"
 #include "own_tasks/counters.h"
 #include "swarm/bind.h"
-#include "swarmd/v1/usage.pb.h"
+#include "swarmd/v1/usage.calls.h"
 #include "usage_machine.h"
 
 namespace swarm::agent {
@@ -29,9 +29,8 @@ void UsageReporter::CpuMeter::Add(std::uint64_t total_nanos, SteadyTime now) {
 
 UsageReporter::UsageReporter(Parts parts)
     : parts_(std::move(parts)),
-      stream_(parts_.weak_loop, parts_.log,
-              {.method = "/swarmd.v1.UsageReports/Report",
-               .backoff = {std::chrono::seconds(1), std::chrono::seconds(30)},
+      stream_(parts_.weak_loop, parts_.log, swarmd::v1::UsageReports::kReport,
+              {.backoff = {std::chrono::seconds(1), std::chrono::seconds(30)},
                .unserved_backoff = {std::chrono::seconds(1), std::chrono::minutes(10)},
                .on_end = [this](const Status&) { StopRounds(); }},
               [this](const auto& schedule) { OnSchedule(*schedule); }) {}

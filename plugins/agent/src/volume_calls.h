@@ -1,19 +1,23 @@
 // Serves the leader's requests about this node's local volumes. See node_volumes.proto. A call
-// locks its volume until the executor is done, even if the leader has disconnected. Threading:
-// [loop].
+// locks its volume until the executor is done, even if the leader has disconnected.
+// Threading: [loop].
 #pragma once
 
 #include <list>
+#include <map>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "coroutines/async.h"
 #include "volume_stores.h"
 #include "volume_users.h"
 
 namespace swarm::agent {
 
 using ::swarmd::v1::NodeVolumeRequest;
+class Worker;
 
 struct VolumeAnswer {
   std::vector<NodeVolume> volumes{};
@@ -23,55 +27,48 @@ struct VolumeAnswer {
 
 class VolumeCalls {
  public:
-  using Answered = Function<void(Result<VolumeAnswer>)>;
+  using Answer = Result<VolumeAnswer>;
+  using Answered = Function<void(Answer)>;
 
-  using StatusOf = Function<pb::TaskStatus(const std::string& task_id)>;
-
-  VolumeCalls(std::weak_ptr<Loop> loop, VolumeStores stores, std::shared_ptr<VolumeUsers> users,
-              StatusOf status_of)
-      : loop_(std::move(loop)),
-        stores_(std::move(stores)),
+  VolumeCalls(std::shared_ptr<Loop> loop, Logger log, VolumeStores stores,
+              std::shared_ptr<VolumeUsers> users, const Worker& worker)
+      : stores_(std::move(stores)),
         users_(std::move(users)),
-        status_of_(std::move(status_of)) {}
+        worker_(worker),
+        scope_(std::move(loop), std::move(log)) {}
 
   void Serve(const NodeVolumeRequest& request, Answered done);
   // Aborts all calls. The agent is stopping, so their volumes stay locked.
-  void Close() { calls_.clear(); }
+  void Close();
 
  private:
   struct Call;
   class Transfer;
 
-  // Returns a callback for an executor, which runs `method` on the loop if the call still exists.
-  template <class Method>
-  auto Then(Call& call, Method method);
-  std::vector<NodeVolume> VolumesBeingImported() const;
-  void AnswerList(Call& call, VolumeLists lists, const std::vector<NodeVolume>& incoming);
-  Status CheckOtherCalls(const NodeVolumeRequest& request) const;
-  void LockAgainstTasks(Call& call, const NodeVolume& volume);
-  void Inspect(Call& call);
-  void OnInspected(Call& call, Result<NodeVolume> volume);
-  // Returns false while further executors are asked for a volume of the same name.
-  bool HasCheckedForDuplicates(Call& call, const NodeVolume& volume);
-  void OnFound(Call& call, NodeVolume volume);
-  // Adds a found volume to a call that may name several volumes: SNAPSHOT and all later values of
-  // NodeVolumeRequest::Action. The action begins once all its volumes are found.
-  void AddFound(Call& call, NodeVolume volume);
-  void AnswerWithWriters(Call& call, Function<void(Result<std::string>)> answer);
-  void AfterPause(Call& call, const Status& status);
-  void ReadSnapshot(Call& call);
-  void OnAbsent(Call& call);
+  Status CheckRequest(const NodeVolumeRequest& request) const;
   Status CheckUnused(const NodeVolume& volume) const;
-  void OnChanged(Call& call, const Status& status);
-  void OnOpened(Call& call, Result<std::unique_ptr<TaskStream>> stream);
-  void Finish(Call& call, Result<VolumeAnswer> answer);
+  Async<Answer> Perform(Call& call);
+  std::map<std::string, NodeVolume> VolumesBeingImported() const;
+  Async<Answer> List(Call& call);
+  // Also makes the volume's store that of the call.
+  Async<Result<NodeVolume>> Find(Call& call, const std::string& name);
+  Async<Answer> CreateOrImport(Call& call);
+  Async<Answer> OperateOnFiles(Call& call);
+  Async<Answer> ReadSnapshot(Call& call);
+  // Calls a method of the call's store that opens a stream.
+  template <class Method, class Argument>
+  Async<Answer> Open(Call& call, Method method, Argument argument);
+  NodeVolume Describe(NodeVolume volume) const;
+  void LockAgainstTasks(Call& call, const NodeVolume& volume);
+  std::vector<volumes::helper::Writer> BeginPause(Call& call);
+  void ReleaseTasks(Call& call);
   void End(Call& call);
 
-  const std::weak_ptr<Loop> loop_;
   const VolumeStores stores_;
   const std::shared_ptr<VolumeUsers> users_;
-  StatusOf status_of_;
+  const Worker& worker_;
   std::list<std::shared_ptr<Call>> calls_;
+  AsyncScope scope_;
 };
 
 }  // namespace swarm::agent

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/dispatcher.pb.h"
+#include "swarmkit/v1/dispatcher.calls.h"
 
 namespace swarm::agent {
 namespace {
@@ -51,9 +51,8 @@ void VolumeReports::Send() {
   }
   CallOptions options;
   options.timeout = kVolumeReportTimeout;
-  call_ = CallUnary<docker::swarmkit::v1::UpdateVolumeStatusResponse>(
-      *channel_, "/docker.swarmkit.v1.Dispatcher/UpdateVolumeStatus", std::move(options),
-      std::move(request),
+  call_ = CallUnary(
+      *channel_, pb::Dispatcher::kUpdateVolumeStatus, std::move(options), std::move(request),
       Bind(weak_loop_, weak_from_this(), [this, generation = generation_](const auto& reply) {
         if (generation_ == generation) OnReply(reply.status());
       }));

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "reasons/reasons.h"
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
+#include "model/service.h"
 #include "volume_users.h"
 #include "volumes/task_mounts.h"
 
@@ -23,18 +25,18 @@ void VolumeSharing::Add(const pb::Task& task, const Circumstances& circumstances
   if (own == stores_.end()) return;
   TaskVolumes task_volumes;
   task_volumes.store = static_cast<std::size_t>(own - stores_.begin());
-  if (volumes::HasSlotVolumes(task))
+  if (conditions::HasSlotVolumes(task))
     task_volumes.slot = SlotVolumesKey(task.service_id(), task.slot());
-  for (const pb::Mount& written : task.spec().container().mounts()) {
-    const pb::Mount mount = volumes::WithSlotSource(task, written);
-    const std::string target = volumes::CleanPath(mount.target());
-    task_volumes.targets.insert(target);
-    if (mount.type() != pb::Mount::VOLUME || mount.source().empty()) continue;
+  for (const model::Mount& written : model::Of(task).Mounts()) {
+    const pb::Mount named = volumes::WithSlotSource(task, written.spec());
+    const model::Mount mount(named);
+    task_volumes.targets.insert(mount.target());
+    if (!mount.Is(model::Mount::Kind::kVolume)) continue;
     if (volumes::MayNameSlotVolume(written.source()))
       task_volumes.possible_slot_names.push_back(written.source());
-    task_volumes.volumes.push_back({mount.source(), target,
-                                    !mount.volume_options().subpath().empty(),
-                                    volumes::IsPlainVolume(mount)});
+    task_volumes.volumes.push_back({mount.source(), mount.target(),
+                                    !named.volume_options().subpath().empty(),
+                                    mount.IsPlainVolume()});
   }
   task_volumes.needs_own_list = !task_volumes.possible_slot_names.empty();
   if (stores_.size() < 2 && !task_volumes.needs_own_list) return;
@@ -147,7 +149,7 @@ Status VolumeSharing::FindOrBorrow(const Wanted& wanted, const std::string& task
                                    const VolumeLists& lists, const Index& index) {
   TaskVolumes& task_volumes = tasks_.at(task_id);
   const auto wait = [&wanted](const std::string& why) {
-    return Status(Code::kUnavailable, reasons::DataWaitText(wanted.name) + ": " + why);
+    return Status(Code::kUnavailable, conditions::DataWaitText(wanted.name) + ": " + why);
   };
   const auto [first, end] = index.equal_range(wanted.name);
   for (auto at = first; at != end; ++at) {
@@ -179,17 +181,14 @@ void VolumeSharing::Apply(pb::Task* task) const {
   const auto found = tasks_.find(task->id());
   if (found == tasks_.end()) return;
   for (const auto& [target, volume] : found->second.borrowed) {
-    if (volume.options().empty()) {
-      (*task->mutable_annotations()->mutable_labels())[volumes::kBorrowedLabel] +=
-          volume.path() + "\n";
-    }
+    if (volume.options().empty()) conditions::AddBorrowed(volume.path(), task);
     pb::ContainerSpec* const spec = task->mutable_spec()->mutable_container();
     volumes::AddImageVolumes({target}, spec);
     for (pb::Mount& mount : *spec->mutable_mounts()) {
-      if (volumes::CleanPath(mount.target()) != target) continue;
+      if (model::CleanPath(mount.target()) != target) continue;
       mount.set_type(pb::Mount::BIND);
       mount.set_source(volume.path());
-      if (volumes::HasMountFlag(volume, "ro")) mount.set_readonly(true);
+      if (model::HasMountFlag(volume.options(), "ro")) mount.set_readonly(true);
       mount.clear_volume_options();
     }
   }

@@ -11,12 +11,12 @@
 #include <unordered_map>
 #include <vector>
 
-#include "start_step.h"
+#include "task_step.h"
 #include "volume_stores.h"
 
 namespace swarm::agent {
 
-class VolumeSharing final : public StartStep, public std::enable_shared_from_this<VolumeSharing> {
+class VolumeSharing final : public TaskStep, public std::enable_shared_from_this<VolumeSharing> {
  public:
   // `resume` is called for a task that should call Check again. `changed` says whether Apply now
   // modifies the task.

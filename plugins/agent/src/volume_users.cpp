@@ -1,6 +1,9 @@
 #include "volume_users.h"
 
 #include <algorithm>
+
+#include "conditions/task_notes.h"
+#include "model/service.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::agent {
@@ -23,20 +26,16 @@ std::string SlotVolumesKey(const std::string& service_id, std::uint64_t slot) {
 
 void VolumeUsers::Add(const pb::Task& task, const Circumstances& circumstances) {
   User user;
-  if (volumes::HasSlotVolumes(task))
+  if (conditions::HasSlotVolumes(task))
     user.keys.push_back(SlotVolumesKey(task.service_id(), task.slot()));
-  for (const pb::Mount& mount : task.spec().container().mounts()) {
-    if (mount.source().empty() && volumes::IsPlainVolume(mount)) continue;
-    user.covered.insert(volumes::CleanPath(mount.target()));
-    if (mount.type() == pb::Mount::VOLUME) user.keys.push_back(mount.source());
+  for (const model::Mount& mount : model::Of(task).Mounts()) {
+    if (mount.Is(model::Mount::Kind::kAnonymous) && mount.IsPlainVolume()) continue;
+    user.covered.insert(mount.target());
+    if (mount.Is(model::Mount::Kind::kVolume)) user.keys.push_back(mount.source());
     // A task can also reach a volume by the path of its folder, or of a part of it.
-    std::string path = mount.type() == pb::Mount::BIND
-                           ? mount.source()
-                           : volumes::BoundFolder(volumes::VolumeOf(mount));
-    if (!mount.readonly()) user.written.insert({mount.source(), volumes::CleanPath(path)});
-    for (path = volumes::CleanPath(path); path.size() > 1; path.resize(path.rfind('/'))) {
-      user.keys.push_back(path);
-    }
+    std::string path = mount.folder();
+    if (mount.writable()) user.written.insert({mount.source(), path});
+    for (; path.size() > 1; path.resize(path.rfind('/'))) user.keys.push_back(path);
   }
   if (!user.keys.empty()) tasks_.emplace(task.id(), std::move(user));
   if (circumstances.prepared) (void)Check(task.id(), false);

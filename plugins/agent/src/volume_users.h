@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "start_step.h"
+#include "task_step.h"
 #include "volume_stores.h"
 
 namespace swarm::agent {
@@ -19,7 +19,7 @@ namespace swarm::agent {
 // one, because only the executor knows the VOLUMEs of the image.
 std::string SlotVolumesKey(const std::string& service_id, std::uint64_t slot);
 
-class VolumeUsers final : public StartStep {
+class VolumeUsers final : public TaskStep {
  public:
   // `resume` is called for a task that should call Check again.
   explicit VolumeUsers(Function<void(const std::string& task_id)> resume)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "conditions/volume_notes.h"
 #include "csi/messages.h"
 #include "swarm/task.h"
 
@@ -32,7 +33,7 @@ void Volumes::Apply(const pb::AssignmentsMessage& message, bool complete) {
     listed.insert(volume.id());
     Entry& entry = entries_[volume.id()];
     entry.assignment = volume;
-    entry.assignment.mutable_publish_context()->erase(csi::kNodeIdKey);
+    conditions::SetCsiNodeId("", entry.assignment.mutable_publish_context());
     entry.known = true;
     if (change.action() == pb::AssignmentChange::REMOVE) {
       entry.unmount_awaited = true;

@@ -13,13 +13,13 @@
 #include "csi/retrier.h"
 #include "csi_plugins.h"
 #include "dependencies.h"
-#include "start_step.h"
 #include "swarm/log.h"
+#include "task_step.h"
 #include "volume_mounts.h"
 
 namespace swarm::agent {
 
-class Volumes final : public StartStep {
+class Volumes final : public TaskStep {
  public:
   struct Parts {
     Loop& loop;

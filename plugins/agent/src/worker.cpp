@@ -1,33 +1,27 @@
 #include "worker.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <functional>
-#include <iterator>
 #include <tuple>
 #include <unordered_set>
 #include <utility>
 
 #include "attachment/service_names.h"
 #include "base/canonical_bytes.h"
-#include "jobs/one_off.h"
-#include "output_archive.h"
-#include "reasons/reasons.h"
-#include "service_data/labels.h"
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
+#include "model/service.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
-#include "task_io/attachable.h"
-#include "task_output/removes_at_stop.h"
 #include "template/expand.h"
-#include "volumes/task_mounts.h"
-#include "volumes/ties.h"
 
 namespace swarm::agent {
 namespace {
 
-// Labels that only the task file has.
-constexpr std::string_view kBootLabel = "swarm.boot-id";
-constexpr std::string_view kRestartsLabel = "swarm.restarts";
+using conditions::SlotVolumes;
 
 // The task without what changes while it runs.
 std::string Encode(const pb::Task& task) {
@@ -47,17 +41,17 @@ std::string AsReported(pb::TaskStatus status) {
 // The mounts of cluster volumes, by their places in the list, and the volumes chosen for them.
 Result<std::vector<std::pair<int, std::string>>> ClusterMountsOf(const pb::Task& task) {
   std::vector<std::pair<int, std::string>> out;
-  const auto& mounts = task.spec().container().mounts();
-  for (int i = 0; i < mounts.size(); ++i) {
-    if (mounts[i].type() != pb::Mount::CLUSTER) continue;
-    const auto chosen = std::find_if(
-        task.volumes().begin(), task.volumes().end(), [&mount = mounts[i]](const auto& attached) {
-          return attached.source() == mount.source() && attached.target() == mount.target();
-        });
+  const std::vector<model::Mount> mounts = model::Of(task).Mounts();
+  for (int i = 0; i < std::ssize(mounts); ++i) {
+    if (!mounts[i].Is(model::Mount::Kind::kCluster)) continue;
+    const pb::Mount& mount = mounts[i].spec();
+    const auto chosen = std::ranges::find_if(task.volumes(), [&mount](const auto& attached) {
+      return attached.source() == mount.source() && attached.target() == mount.target();
+    });
     if (chosen == task.volumes().end()) {
-      return Status(Code::kFailedPrecondition, "the manager has chosen no cluster volume for " +
-                                                   mounts[i].source() + " at " +
-                                                   mounts[i].target());
+      return Status(Code::kFailedPrecondition,
+                    fmt::format("the manager has chosen no cluster volume for {} at {}",
+                                mount.source(), mount.target()));
     }
     out.emplace_back(i, chosen->id());
   }
@@ -115,13 +109,14 @@ void Worker::RestoreEntry(const std::string& id, StoredTask* stored) {
   }
   Entry& entry = tasks_[id];
   CountTasks();
-  entry.executor = TakeTaskLabel(kExecutorLabel, &task, &stored->task);
-  entry.slot_volumes = TakeTaskLabel(volumes::kSlotVolumesLabel, &task, &stored->task);
-  entry.external = !TakeTaskLabel(kExternalTaskLabel, &task, &stored->task).empty();
-  entry.boot_id = TakeTaskLabel(kBootLabel, &task, &stored->task);
-  if (const auto count = TakeTaskLabel(kRestartsLabel, &task, &stored->task); !count.empty()) {
+  conditions::AgentNotes notes = conditions::TakeAgentNotes(&task, &stored->task);
+  entry.executor = std::move(notes.executor);
+  entry.slot_volumes = notes.slot_volumes;
+  entry.external = notes.external;
+  entry.boot_id = std::move(notes.boot);
+  if (notes.restarts > 0) {
     entry.restarts = std::make_unique<Restarts>();
-    entry.restarts->history.count = std::strtoull(count.c_str(), nullptr, 10);
+    entry.restarts->history.count = notes.restarts;
   }
   entry.data = std::make_shared<const std::string>(std::move(stored->task));
   entry.status = std::move(status);
@@ -150,8 +145,9 @@ void Worker::AdoptSlotVolumes() {
   using Rank = std::tuple<bool, pb::TaskState, bool, std::uint64_t, std::string>;
   std::map<std::string, std::set<Rank, std::greater<>>> slots;
   for (const auto& [id, entry] : tasks_) {
-    const bool adopts = entry.slot_volumes == volumes::kAdoptSlotVolumes;
-    if (!adopts && (!entry.slot_volumes.empty() || IsTerminal(entry.status.state()))) continue;
+    const bool adopts = entry.slot_volumes == SlotVolumes::kAdopt;
+    if (!adopts && (entry.slot_volumes != SlotVolumes::kNo || IsTerminal(entry.status.state())))
+      continue;
     const pb::Task task = entry.Parse();
     if (!GetsSlotVolumes(task, entry.executor)) continue;
     slots[SlotVolumesKey(task.service_id(), task.slot())].emplace(
@@ -163,9 +159,9 @@ void Worker::AdoptSlotVolumes() {
       const auto& id = std::get<std::string>(rank);
       Entry& entry = tasks_.at(id);
       const bool is_best = rank == *ranks.begin();
-      if (!entry.slot_volumes.empty() || (!is_best && entry.HasStarted())) continue;
+      if (entry.slot_volumes != SlotVolumes::kNo || (!is_best && entry.HasStarted())) continue;
       // A successor that has not started yet mounts what the slot adopts.
-      entry.slot_volumes = is_best ? volumes::kAdoptSlotVolumes : "true";
+      entry.slot_volumes = is_best ? SlotVolumes::kAdopt : SlotVolumes::kYes;
       Store(id, entry);
     }
   }
@@ -257,7 +253,7 @@ void Worker::Assign(const pb::Task& task) {
     entry.status = task.status();
     entry.boot_id = parts_.boot_id;
     entry.executor = ChooseExecutor(parts_.executors, task);
-    if (GetsSlotVolumes(task, entry.executor)) entry.slot_volumes = "true";
+    if (GetsSlotVolumes(task, entry.executor)) entry.slot_volumes = SlotVolumes::kYes;
     entry.external = IsExternal(entry.executor);
   }
   bool same = !std::exchange(entry.lacks_login, false) && !fresh && *entry.data == *data;
@@ -266,7 +262,7 @@ void Worker::Assign(const pb::Task& task) {
   if (!same) Store(task.id(), entry);
   Show(task.id(), entry);
   if (task.desired_state() >= pb::SHUTDOWN) {
-    for (StartStep* step : steps_) step->SetStopping(task.id(), task.desired_state());
+    for (const auto& step : StepsOf(task.id())) step->SetStopping(task.id(), task.desired_state());
   }
   if (entry.runner) return UpdateRunner(entry, task);
   Resolve(task.id(), &entry, task);
@@ -274,8 +270,8 @@ void Worker::Assign(const pb::Task& task) {
 }
 
 bool Worker::GetsSlotVolumes(const pb::Task& task, const std::string& executor) const {
-  if (task.has_job_iteration() || task.service_id().empty()) return false;
-  if (service_data::HasPolicy(task.service_annotations(), service_data::kDisposable)) return false;
+  const model::Workload service = model::Of(task);
+  if (task.service_id().empty() || service.IsJob() || service.IsDisposable()) return false;
   return std::ranges::count(VolumeStoresOf(parts_.executors), executor, &NamedStore::executor) > 0;
 }
 
@@ -302,9 +298,6 @@ void Worker::UpdateRunner(const Entry& entry, const pb::Task& task) {
                      {{"task.id", task.id()}, {"error", localized.ToString()}});
     *copy->mutable_spec() = task.spec();
   }
-  if (task.desired_state() == pb::REMOVE &&
-      dynamic_cast<task_output::RemovesAtStop*>(entry.runner->controller()) != nullptr)
-    KeepOutput(entry);
   entry.runner->Update(std::move(copy));
 }
 
@@ -335,19 +328,29 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
     }
     return;
   }
-  if (!IsTerminal(status.state())) AddToSteps(*entry, task);
+  const bool stray = !HasExecutor(parts_.executors, entry->executor);
+  entry->reboot = std::make_shared<RebootStep>();
+  TaskSteps steps = MakeSteps(*entry, task);
+  if (!IsTerminal(status.state())) {
+    const TaskStep::Circumstances circumstances{.executor = entry->executor,
+                                                .stray = stray,
+                                                .prepared = status.state() >= pb::READY,
+                                                .may_run = stray || MayRun(status.state()),
+                                                .restarted = entry->restart_count() > 0};
+    for (const auto& step : steps) step->Add(task, circumstances);
+  }
   TaskRunner::Parts parts{parts_.loop,
                           parts_.weak_loop,
+                          scope_,
                           parts_.clock,
                           parts_.log.With("task.id", id),
                           parts_.options.retry_initial,
                           parts_.options.retry_maximum,
-                          [this, id](Operation operation) { return CheckReady(id, operation); },
-                          ConnectionOf(task),
+                          id,
+                          std::move(steps),
+                          stray,
                           [this, id](const pb::TaskStatus& changed) { SetStatus(id, changed); },
                           [this, id](const pb::TaskStatus& changed) { SetProgress(id, changed); }};
-  // Only the process of a task on this node's networks is known to be on this machine.
-  if (parts.connection) parts.ports = PortCheck::For(task, parts_.files);
   entry->runner = std::make_shared<TaskRunner>(std::move(parts), std::move(*controller), desired,
                                                std::move(status));
 }
@@ -363,27 +366,11 @@ void Worker::Begin(const std::string& id) {
   parts_.touched(id);
 }
 
-void Worker::AddToSteps(const Entry& entry, const pb::Task& task) {
-  const bool stray = !HasExecutor(parts_.executors, entry.executor);
-  const StartStep::Circumstances circumstances{.executor = entry.executor,
-                                               .stray = stray,
-                                               .prepared = entry.status.state() >= pb::READY,
-                                               .may_run = stray || MayRun(entry.status.state()),
-                                               .restarted = entry.restart_count() > 0};
-  for (StartStep* step : steps_) step->Add(task, circumstances);
-}
-
-void Worker::EndInSteps(const std::string& id) {
-  std::vector<std::string> waiting;
-  for (StartStep* step : steps_) std::ranges::move(step->End(id), std::back_inserter(waiting));
-  for (const std::string& next : waiting) Continue(next);
-}
-
 void Worker::AcceptAttachment(const std::string& id, Entry* entry, const pb::Task& task) {
   entry->container_id = task.spec().attachment().container_id();
   pb::TaskStatus status = entry->status;
   status.set_state(pb::RUNNING);
-  status.set_message(reasons::kStartedMessage);
+  status.set_message(conditions::TextOf(conditions::TaskReason::kStarted));
   if (StampIfChanged(entry->status, parts_.clock.Now(), &status)) SetStatus(id, status);
 }
 
@@ -406,39 +393,12 @@ Result<std::unique_ptr<Controller>> Worker::MakeController(const Entry& entry, p
 }
 
 void Worker::Store(const std::string& id, const Entry& entry) {
-  std::string bytes = *entry.data;
-  if (entry.restart_count() > 0)
-    bytes += EncodeTaskLabel(kRestartsLabel, std::to_string(entry.restart_count()));
-  if (!entry.boot_id.empty()) bytes += EncodeTaskLabel(kBootLabel, entry.boot_id);
-  if (entry.external) bytes += EncodeTaskLabel(kExternalTaskLabel, "true");
-  if (!entry.slot_volumes.empty())
-    bytes += EncodeTaskLabel(volumes::kSlotVolumesLabel, entry.slot_volumes);
-  bytes += EncodeTaskLabel(kExecutorLabel, entry.executor);
+  std::string bytes = *entry.data + conditions::Encode({.executor = entry.executor,
+                                                        .slot_volumes = entry.slot_volumes,
+                                                        .external = entry.external,
+                                                        .boot = entry.boot_id,
+                                                        .restarts = entry.restart_count()});
   parts_.writer->Append({TaskRecord::Kind::kTask, id, std::move(bytes)});
-}
-
-std::shared_ptr<TaskConnection> Worker::ConnectionOf(const pb::Task& task) const {
-  if (!parts_.networks || !parts_.networks->Carries(task)) return nullptr;
-  const bool known = task.status().state() == pb::RUNNING;
-  return std::make_shared<TaskConnection>(parts_.loop, parts_.weak_loop, *parts_.networks,
-                                          task.id(), known);
-}
-
-Status Worker::CheckReady(const std::string& id, Operation operation) {
-  const Entry& entry = tasks_.at(id);
-  if (!HasExecutor(parts_.executors, entry.executor)) return Status::Ok();
-  // A task that has run here has its image.
-  if (entry.lacks_login && entry.restart_count() == 0) {
-    return {Code::kUnavailable, "waiting for a manager to send the registry login again"};
-  }
-  const bool starts = operation == Operation::kStart;
-  if (starts) SWARM_RETURN_IF_ERROR(CheckRestartIsStored(id, entry));
-  if (starts && dynamic_cast<task_io::Attachable*>(entry.runner->controller()) == nullptr &&
-      jobs::IsOneOff(entry.Parse())) {
-    return {Code::kUnimplemented, "the executor " + entry.executor + " cannot attach a client"};
-  }
-  for (StartStep* step : steps_) SWARM_RETURN_IF_ERROR(step->Check(id, starts));
-  return Status::Ok();
 }
 
 void Worker::Continue(const std::string& id) {
@@ -455,10 +415,7 @@ Status Worker::Localize(const Entry& entry, pb::Task* task) const {
     mount->set_type(pb::Mount::BIND);
     mount->set_source(parts_.volumes->PathOf(volume_id));
   }
-  if (!entry.slot_volumes.empty()) {
-    (*task->mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] =
-        entry.slot_volumes;
-  }
+  if (entry.slot_volumes != SlotVolumes::kNo) conditions::Set(entry.slot_volumes, task);
   sharing_->Apply(task);
   return {};
 }
@@ -477,7 +434,7 @@ void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
   entry.changed = parts_.clock.SteadyNow();
   entry.MentionRestarts();
   if (IsTerminal(status.state()) && parts_.observer) parts_.observer->OnTaskEnded(id);
-  for (StartStep* step : steps_) step->SetState(id, status.state());
+  for (const auto& step : StepsOf(id)) step->SetState(id, status.state());
   parts_.writer->Append({TaskRecord::Kind::kStatus, id, entry.status.SerializeAsString()});
   Show(id, entry);
   parts_.report(id, entry.status);
@@ -576,19 +533,10 @@ void Worker::ReportIfMissed(const pb::Task& stored) {
   if (AsReported(status) != AsReported(stored.status())) parts_.report(stored.id(), status);
 }
 
-void Worker::KeepOutput(const Entry& entry) {
-  if (!parts_.archive || refusing_) return;
-  pb::Task task = entry.Parse();
-  *task.mutable_status() = entry.status;
-  entry.runner->BeforeRemoval(
-      std::bind_front(&OutputArchive::Keep, parts_.archive, std::move(task)));
-}
-
 void Worker::Remove(const std::string& id) {
   auto entry = tasks_.extract(id);
   if (entry.empty()) return;
   CountTasks();
-  for (StartStep* step : steps_) step->SetStopping(id, pb::REMOVE);
   parts_.forget(id);
   if (parts_.own_tasks) parts_.own_tasks->Remove(id);
   if (parts_.observer) parts_.observer->OnTaskEnded(id);
@@ -596,9 +544,9 @@ void Worker::Remove(const std::string& id) {
     parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
     return;
   }
+  for (const auto& step : entry.mapped().runner->steps()) step->SetStopping(id, pb::REMOVE);
   parts_.writer->Append({TaskRecord::Kind::kReleased, id, ""});
-  if (entry.mapped().slot_volumes == volumes::kAdoptSlotVolumes && !refusing_) adopting_.insert(id);
-  KeepOutput(entry.mapped());
+  if (entry.mapped().slot_volumes == SlotVolumes::kAdopt && !refusing_) adopting_.insert(id);
   EndRunner(id, std::move(entry.mapped().runner), true);
 }
 
@@ -625,7 +573,7 @@ void Worker::OnEnded(const std::string& id, bool remove) {
 }
 
 void Worker::Leave(Function<void()> done) {
-  refusing_ = true;
+  refusing_ = leaving_ = true;
   while (!tasks_.empty()) Remove(std::string(tasks_.begin()->first));
   if (ending_.empty()) return done();
   when_ended_.push_back(std::move(done));

@@ -2,7 +2,6 @@
 // Threading: [loop].
 #pragma once
 
-#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -13,15 +12,16 @@
 #include <vector>
 
 #include "attachment/roles.h"
+#include "conditions/task_notes.h"
 #include "data_guard.h"
 #include "dependencies.h"
 #include "executor_choice.h"
 #include "log_tasks.h"
 #include "options.h"
 #include "own_tasks_unit.h"
+#include "reboot_step.h"
 #include "restart_rules.h"
 #include "slot_order.h"
-#include "start_step.h"
 #include "stray_tasks.h"
 #include "swarm/bind.h"
 #include "swarm/executor.h"
@@ -29,6 +29,7 @@
 #include "swarm/metrics.h"
 #include "swarm/runtime.h"
 #include "task_runner.h"
+#include "task_step.h"
 #include "task_writer.h"
 #include "usage_reporter.h"
 #include "volume_sharing.h"
@@ -94,6 +95,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   pb::TaskStatus StatusOf(const std::string& id) const {
     return tasks_.contains(id) ? tasks_.at(id).status : pb::TaskStatus();
   }
+  // Empty if the task has no runner. Do not keep them.
+  const TaskSteps& StepsOf(const std::string& id) const;
   std::size_t task_count() const { return tasks_.size(); }
 
   // Of a task that is starting or running; else the error says why there is none. Do not keep it.
@@ -119,10 +122,11 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::string executor;                     // its name, or kLostExecutor
     pb::TaskStatus status;
     std::shared_ptr<TaskRunner> runner;  // null: no controller could be made
+    std::shared_ptr<RebootStep> reboot;  // one of the runner's steps
     std::string container_id;            // of an attachment
     bool lacks_login = false;            // it is from the task log, which keeps no logins
-    std::string slot_volumes;            // the value of volumes::kSlotVolumesLabel
-    bool external = false;               // see kExternalTaskLabel
+    conditions::SlotVolumes slot_volumes = conditions::SlotVolumes::kNo;
+    bool external = false;               // see HasExternalTasks
     std::string boot_id;                 // of the boot in which it may start
     SteadyTime changed;                  // when its status was set
     std::unique_ptr<Restarts> restarts;  // null until this node plans one
@@ -146,7 +150,13 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void PlanRestart(const std::string& id);
   void PrepareRestart(const std::string& id, const VolumeLists& lists);
   void Restart(const std::string& id);
-  Status CheckRestartIsStored(const std::string& id, const Entry& entry);
+  Status CheckRestartIsStored(const std::string& id, bool starts);
+
+  // worker_steps.cpp
+  TaskSteps MakeSteps(const Entry& entry, const pb::Task& task);
+  void EndInSteps(const std::string& id);
+  Status CheckLogin(const std::string& id, bool starts) const;
+  Status CheckAttachable(const std::string& id, bool starts) const;
 
   // worker.cpp
   void Assign(const pb::Task& task);
@@ -169,12 +179,6 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   // Makes the task what the executor is to see, in place: templates are expanded, and cluster
   // volumes are folders of this node.
   Status Localize(const Entry& entry, pb::Task* task) const;
-  // Null if the task is on none of the node's networks.
-  std::shared_ptr<TaskConnection> ConnectionOf(const pb::Task& task) const;
-  // The task's runner calls this before it prepares or starts the task.
-  Status CheckReady(const std::string& id, Operation operation);
-  void AddToSteps(const Entry& entry, const pb::Task& task);
-  void EndInSteps(const std::string& id);
   void Store(const std::string& id, const Entry& entry);
   Status Expand(pb::Task* task) const;
   void SetStatus(const std::string& id, const pb::TaskStatus& status);
@@ -183,32 +187,25 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void PollLaunches();
   // Unlike a status, progress is not stored: it is worth nothing after a restart.
   void SetProgress(const std::string& id, const pb::TaskStatus& status);
-  void KeepOutput(const Entry& entry);
   void Remove(const std::string& id);
   void EndRunner(const std::string& id, std::shared_ptr<TaskRunner> runner, bool remove);
   void OnEnded(const std::string& id, bool remove);
   void CountTasks() { parts_.task_count->Set(static_cast<double>(tasks_.size())); }
 
   Parts parts_;
+  AsyncScope scope_{parts_.weak_loop.lock(), parts_.log};
   std::shared_ptr<const pb::NodeDescription> node_;
   std::unordered_map<std::string, Entry> tasks_;
   std::unordered_map<std::string, std::shared_ptr<TaskRunner>> ending_;
   // Removed tasks whose volumes their slots may not have adopted yet. If the removal fails, such a
   // task stays in the task file for the next start, or its executor would delete it as an orphan.
   std::set<std::string> adopting_;
-  SlotOrder slots_;
+  const std::shared_ptr<SlotOrder> slots_ = std::make_shared<SlotOrder>();
   const std::shared_ptr<VolumeSharing> sharing_;
   const std::shared_ptr<DataGuard> guard_;
-  // A task passes these steps in this order before it is prepared, and again before it starts.
-  const std::array<StartStep*, 5> steps_ = {
-      parts_.volume_users.get(),  // no operation, such as an import, has locked its local volumes
-      sharing_.get(),             // it is known which executor has each of its local volumes
-      parts_.volumes.get(),       // its cluster volumes are mounted
-      &slots_,                    // the earlier tasks of its slot have ended
-      guard_.get(),               // its data is present, and has no conflicting writer
-  };
   std::unique_ptr<StrayTasks> strays_;  // only during Restore
   bool refusing_ = false;
+  bool leaving_ = false;
   bool compare_statuses_ = false;
   bool networks_told_ = false;
   std::vector<Function<void()>> when_ended_;

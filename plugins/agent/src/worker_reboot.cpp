@@ -3,8 +3,9 @@
 #include <chrono>
 #include <string>
 
+#include "conditions/reboot.h"
+#include "model/service.h"
 #include "swarm/task.h"
-#include "swarm/times.h"
 #include "worker.h"
 
 namespace swarm::agent {
@@ -12,13 +13,8 @@ namespace {
 
 // The time that a task gets beyond its grace period, to leave the load balancers and be killed.
 constexpr Duration kShutdownMargin = std::chrono::seconds(30);
-
-Duration GracePeriodOf(const pb::Task& task) {
-  const pb::ContainerSpec& spec = task.spec().container();
-  if (!spec.has_stop_grace_period()) return std::chrono::seconds(10);
-  return std::clamp<Duration>(ToDuration(spec.stop_grace_period()), Duration::zero(),
-                              std::chrono::hours(24));
-}
+// No task delays the shutdown of its machine for longer, whatever its service asks for.
+constexpr Duration kLongestGraceAtShutdown = std::chrono::hours(24);
 
 }  // namespace
 
@@ -29,7 +25,7 @@ Duration Worker::StopAll() {
     if (!entry.runner || IsTerminal(entry.status.state())) continue;
     FollowMachine(entry);
     if (!entry.HasStarted()) continue;
-    const Duration grace = GracePeriodOf(entry.Parse());
+    const Duration grace = std::min(model::Of(entry.Parse()).grace(), kLongestGraceAtShutdown);
     stopping_.emplace(id, grace);
     longest = std::max(longest, grace);
   }
@@ -53,16 +49,17 @@ bool Worker::IsStopping() {
 
 bool Worker::IsOfEarlierBoot(const Entry& entry) const {
   // An external task (stray_tasks.h) is exempt, because it may run on another machine.
-  return !parts_.boot_id.empty() && entry.boot_id != parts_.boot_id && !entry.external;
+  return !parts_.boot_id.empty() && conditions::HasRebooted(entry.boot_id, parts_.boot_id) &&
+         !entry.external;
 }
 
 void Worker::FollowMachine(const Entry& entry) {
   const bool rebooted = IsOfEarlierBoot(entry);
   if ((!rebooted && !shutdown_began_) || IsTerminal(entry.status.state())) return;
-  if (!entry.HasStarted()) return entry.runner->Hold(true);
+  if (!entry.HasStarted()) return entry.reboot->Hold(true);
   // After a reboot, a job that has exited with code 0 counts as complete. It may have done its work
   // while no agent ran, and must not do it twice.
-  entry.runner->StopWithNode(rebooted && entry.Parse().has_job_iteration());
+  entry.reboot->Stop(*entry.runner, rebooted && model::Of(entry.Parse()).IsJob());
 }
 
 void Worker::ResumeAfterBoot() {
@@ -71,7 +68,8 @@ void Worker::ResumeAfterBoot() {
     if (!entry.runner || entry.HasStarted() || !IsOfEarlierBoot(entry)) continue;
     entry.boot_id = parts_.boot_id;
     Store(id, entry);
-    entry.runner->Hold(false);
+    entry.reboot->Hold(false);
+    entry.runner->Continue();
   }
 }
 

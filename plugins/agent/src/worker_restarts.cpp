@@ -4,8 +4,9 @@
 #include <string>
 #include <utility>
 
+#include "conditions/task_status.h"
+#include "model/service.h"
 #include "proc_files.h"
-#include "reasons/reasons.h"
 #include "swarm/task.h"
 #include "task_io/restartable.h"
 #include "worker.h"
@@ -58,7 +59,7 @@ std::optional<Duration> Worker::RestartDelay(const std::string& id) const {
     return std::nullopt;
   }
   const pb::Task task = entry.Parse();
-  if (slots_.IsTaken(task)) return std::nullopt;
+  if (slots_->IsTaken(task)) return std::nullopt;
   return RestartDelayOf(task, entry.status.state(),
                         entry.restarts ? entry.restarts->history : RestartHistory(), entry.changed);
 }
@@ -73,7 +74,7 @@ void Worker::PlanRestart(const std::string& id) {
     if (!RestartDelay(id)) return;
     const auto fired = std::move(tasks_.at(id).restarts->timer);
     const VolumeStores stores = VolumeStoresOf(parts_.executors);
-    if (stores.empty() || tasks_.at(id).Parse().spec().container().mounts().empty())
+    if (stores.empty() || !model::Of(tasks_.at(id).Parse()).HasMounts())
       return PrepareRestart(id, {});
     ListStores(stores, false, parts_.weak_loop, weak_from_this(),
                [this, id](const VolumeLists& lists) { PrepareRestart(id, lists); });
@@ -133,8 +134,9 @@ void Worker::Restart(const std::string& id) {
 
 // The restart must be on disk first. Otherwise a restarted agent would read that the task has
 // ended, and start the slot's next task beside it.
-Status Worker::CheckRestartIsStored(const std::string& id, const Entry& entry) {
-  if (entry.restart_count() == 0 || parts_.writer->written()) return Status::Ok();
+Status Worker::CheckRestartIsStored(const std::string& id, bool starts) {
+  const Entry& entry = tasks_.at(id);
+  if (!starts || entry.restart_count() == 0 || parts_.writer->written()) return Status::Ok();
   entry.restarts->timer = parts_.loop.After(kWritePoll, [this, id] {
     const auto fired = std::move(tasks_.at(id).restarts->timer);
     Continue(id);
@@ -145,10 +147,11 @@ Status Worker::CheckRestartIsStored(const std::string& id, const Entry& entry) {
 void Worker::Entry::MentionRestarts() {
   const std::uint64_t count = restart_count();
   if (count == 0 || status.state() != pb::RUNNING ||
-      reasons::ReasonOfMessage(status.message()) != reasons::TaskReason::kStarted)
+      conditions::ReasonOfMessage(status.message()) != conditions::TaskReason::kStarted)
     return;
-  status.set_message(std::string(reasons::kRestartedPrefix) + std::to_string(count) +
-                     (count == 1 ? " time" : " times") + " without a manager" +
+  status.set_message(conditions::TextOf(conditions::TaskReason::kRestartedLocally) +
+                     std::to_string(count) + (count == 1 ? " time" : " times") +
+                     " without a manager" +
                      (restarts->reason.empty() ? "" : ", after " + restarts->reason));
 }
 

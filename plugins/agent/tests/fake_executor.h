@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "swarm/executor.h"
+#include "swarm/health_checks.h"
 #include "swarm/progress.h"
 #include "task_io/restartable.h"
 
@@ -34,6 +35,7 @@ struct FakeTask {
   std::string running;             // the operation under way
   StepDone done;
   Function<void(std::string)> progress;
+  HealthExcuse is_excused;
   std::vector<pb::Task> updates;
   pb::Task made_from;
   std::shared_ptr<const Dependencies> dependencies;
@@ -97,6 +99,7 @@ class LocalExecutor final : public Executor {
 class FakeController : public Controller,
                        public LogSource,
                        public ProgressSource,
+                       public HealthChecker,
                        public task_io::Restartable {
  public:
   FakeController(FakeExecutor& executor, FakeTask& task) : executor_(executor), task_(task) {
@@ -106,6 +109,9 @@ class FakeController : public Controller,
 
   void SetProgressHandler(Function<void(std::string)> report) noexcept override {
     task_.progress = std::move(report);
+  }
+  void SetHealthExcuse(HealthExcuse is_excused) noexcept override {
+    task_.is_excused = std::move(is_excused);
   }
   Status Update(const pb::Task& task) noexcept override {
     task_.updates.push_back(task);

@@ -5,8 +5,11 @@
 #include <random>
 
 #include "base/crc32c.h"
+#include "conditions/task_notes.h"
+#include "model/stack.h"
 #include "rig.h"
 #include "stream_stubs.h"
+#include "swarmd/v1/task_streams.calls.h"
 #include "task_log.h"
 #include "volume_calls.h"
 #include "volume_stores.h"
@@ -55,6 +58,10 @@ class ExecutorWithVolumes final : public FakeExecutor,
   void ImportVolume(NodeVolume, StreamOpened opened) noexcept override {
     ExportVolume("", std::move(opened));
   }
+  void OpenFileOperation(volumes::FileOperation&& asked, StreamOpened opened) noexcept override {
+    operation = std::move(asked);
+    ExportVolume("", std::move(opened));
+  }
   void ProbeFolders(const std::vector<std::string>& paths,
                     Function<void(std::vector<FolderProbe>)> done) noexcept override {
     std::vector<FolderProbe> out;
@@ -71,6 +78,7 @@ class ExecutorWithVolumes final : public FakeExecutor,
   std::map<std::string, FolderProbe> probes;  // by path
   std::map<std::string, NodeVolume> kept;
   std::deque<TaskSide> sides;
+  volumes::FileOperation operation;  // the newest
   bool down = false;
   Result<bool> uses_volumes = true;
 };
@@ -78,10 +86,9 @@ class ExecutorWithVolumes final : public FakeExecutor,
 class LocalVolumesTest : public testing::Test {
  protected:
   LocalVolumesTest() {
-    for (const std::string method : {"Listen", "Attach"}) {
-      registrations.push_back(*rig.router.Register("/swarmd.v1.TaskStreamBroker/" + method,
-                                                   std::shared_ptr<StreamHandler>(broker)));
-    }
+    using Broker = swarmd::v1::TaskStreamBroker;
+    for (const char* path : {Broker::kListen.path, Broker::kAttach.path})
+      registrations.push_back(*rig.router.Register(path, std::shared_ptr<StreamHandler>(broker)));
     rig.parameters.executors = {{"first", &first}, {"second", &second}};
     rig.Start();
     rig.Assign({});
@@ -97,14 +104,34 @@ class LocalVolumesTest : public testing::Test {
   }
   Attached& Ask(NodeVolumeRequest::Action action, const std::string& name = "",
                 const std::string& executor = "") {
+    NodeVolumeRequest request;
+    request.set_action(action);
+    request.mutable_volume()->set_name(name);
+    request.mutable_volume()->set_executor(executor);
+    return Ask(request);
+  }
+  // Begins a snapshot of the volume "db", and returns the tasks that it may then pause for 10 s.
+  std::vector<std::string> BeginPause() {
+    NodeVolumeRequest request;
+    request.set_action(NodeVolumeRequest::SNAPSHOT);
+    request.mutable_volume()->set_name("db");
+    request.set_snapshot_id("snapshot");
+    request.set_max_pause_ms(10'000);
+    Ask(request);
+    std::vector<std::string> names;
+    first.operation.on_staged([&names](const auto& writers) {
+      for (const auto& writer : *writers) names.push_back(writer.name);
+    });
+    rig.sim.Settle();
+    return names;
+  }
+  Attached& Ask(const NodeVolumeRequest& request) {
     ::swarmd::v1::TaskStreamOrder order;
     order.set_id("order");
     broker->listeners.back()->Send(Payload::Of(order), [](bool) {});
     rig.sim.Settle();
     Frame frame;
-    frame.mutable_request()->mutable_volume()->set_action(action);
-    frame.mutable_request()->mutable_volume()->mutable_volume()->set_name(name);
-    frame.mutable_request()->mutable_volume()->mutable_volume()->set_executor(executor);
+    *frame.mutable_request()->mutable_volume() = request;
     Send(broker->attached.back(), frame);
     return broker->attached.back();
   }
@@ -141,8 +168,8 @@ class LocalVolumesTest : public testing::Test {
   static pb::Task StrictWriter(const std::string& name, const std::string& image = "") {
     pb::Task task = Writer(name, name);
     task.mutable_spec()->mutable_container()->set_image(image.empty() ? name : image);
-    (*task.mutable_service_annotations()->mutable_labels())[volumes::kNamespaceLabel] =
-        name.substr(0, name.find('_'));
+    model::SetStack(name.substr(0, name.find('_')),
+                    task.mutable_service_annotations()->mutable_labels());
     (*task.mutable_annotations()->mutable_labels())["swarm.strict-writer"] = "true";
     return task;
   }
@@ -238,6 +265,31 @@ TEST_F(LocalVolumesTest, AFullyReceivedImportBlocksTasksAfterTheLeaderDisconnect
   EXPECT_EQ(StatusOf("t").state(), pb::RUNNING);
 }
 
+TEST_F(LocalVolumesTest, ASnapshotExcusesTheHealthChecksThatOverlapItsPause) {
+  first.Add("db");
+  rig.Assign({Writer("writer", "db"), MakeTask("other")});
+  ASSERT_EQ(StatusOf("writer").state(), pb::RUNNING);
+  const HealthExcuse& is_excused = first.tasks["writer"].is_excused;
+  EXPECT_FALSE(is_excused(1h, 0));
+  EXPECT_THAT(BeginPause(), testing::ElementsAre("writer"));
+  rig.sim.RunFor(2s);
+  EXPECT_TRUE(is_excused(1s, 0));
+  EXPECT_FALSE(first.tasks["other"].is_excused(1s, 0));
+  first.sides[0].Give({"report", false, false});
+  rig.sim.RunFor(2s);
+  EXPECT_TRUE(is_excused(3s, 0));
+  EXPECT_FALSE(is_excused(1s, 0));
+}
+
+TEST_F(LocalVolumesTest, ASnapshotThatHangsExcusesHealthChecksOnlyUntilItsDeadline) {
+  first.Add("db");
+  rig.Assign({Writer("writer", "db")});
+  ASSERT_EQ(StatusOf("writer").state(), pb::RUNNING);
+  BeginPause();
+  rig.sim.RunFor(12s);
+  EXPECT_FALSE(first.tasks["writer"].is_excused(1s, 0));
+}
+
 TEST(VolumeOptionsFuzzTest, NoOtherOptionLetsAPasswordThrough) {
   constexpr std::array kPieces = {"//", ":", "@", ",", "=", "user", "pass", "x", "\xc3\xa4"};
   for (unsigned seed = 0; seed < 5000; ++seed) {
@@ -320,7 +372,7 @@ TEST_F(LocalVolumesTest, TasksKeepTheirSlotVolumesAfterARestart) {
   rig.Stop();
   rig.Start();
   for (const auto& [id, task] : first.tasks) {
-    EXPECT_EQ(volumes::HasSlotVolumes(task.made_from), id == "t") << id;
+    EXPECT_EQ(conditions::HasSlotVolumes(task.made_from), id == "t") << id;
   }
   const pb::Task& task = first.tasks["t"].made_from;
   const NodeVolume slot =
@@ -369,11 +421,9 @@ TEST_F(LocalVolumesTest, EachSlotAdoptsTheVolumesOfOneTaskOfAnEarlierRelease) {
     rig.Start();
     EXPECT_EQ(first.tasks.size(), 8u);
     for (const auto& [id, task] : first.tasks) {
-      const auto& labels = task.made_from.annotations().labels();
-      const auto label = labels.find(volumes::kSlotVolumesLabel);
-      EXPECT_EQ(label != labels.end() ? label->second : "", id.starts_with("adopts")
-                                                                ? volumes::kAdoptSlotVolumes
-                                                                : (id == "pulling" ? "true" : ""))
+      using enum conditions::SlotVolumes;
+      EXPECT_EQ(conditions::SlotVolumesOf(task.made_from),
+                id.starts_with("adopts") ? kAdopt : (id == "pulling" ? kYes : kNo))
           << id;
     }
     rig.Stop();

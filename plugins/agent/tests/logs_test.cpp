@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "rig.h"
-#include "swarmkit/v1/logbroker.pb.h"
+#include "swarmkit/v1/logbroker.calls.h"
 
 namespace swarm::agent {
 namespace {
@@ -14,13 +14,14 @@ using testing::IsEmpty;
 class FakeLogBroker {
  public:
   explicit FakeLogBroker(Rig& rig) : rig_(rig) {
-    Add("ListenSubscriptions", MakeServerStreamHandler<pb::ListenSubscriptionsRequest>(
-                                   [this](ServerStreamPtr stream, auto) {
-                                     listened += 1;
-                                     if (refuse) return stream->Finish(*refuse);
-                                     listener = std::move(stream);
-                                   }));
-    Add("PublishLogs", std::make_shared<Publishing>(*this));
+    Add(pb::LogBroker::kListenSubscriptions.path,
+        MakeServerStreamHandler<pb::ListenSubscriptionsRequest>(
+            [this](ServerStreamPtr stream, auto) {
+              listened += 1;
+              if (refuse) return stream->Finish(*refuse);
+              listener = std::move(stream);
+            }));
+    Add(pb::LogBroker::kPublishLogs.path, std::make_shared<Publishing>(*this));
   }
 
   void Ask(pb::SubscriptionMessage message) {
@@ -65,8 +66,8 @@ class FakeLogBroker {
    private:
     FakeLogBroker& broker_;
   };
-  void Add(const std::string& method, std::shared_ptr<StreamHandler> handler) {
-    auto made = rig_.router.Register("/docker.swarmkit.v1.LogBroker/" + method, std::move(handler));
+  void Add(const char* path, std::shared_ptr<StreamHandler> handler) {
+    auto made = rig_.router.Register(path, std::move(handler));
     ASSERT_TRUE(made.ok()) << made.status();
     registrations_.push_back(std::move(*made));
   }

@@ -1,8 +1,9 @@
 // The shutdown of the machine, and its next boot.
 #include <gmock/gmock.h>
 
-#include "constraint/availability.h"
-#include "reasons/node_shutdown.h"
+#include "conditions/faults.h"
+#include "conditions/reboot.h"
+#include "conditions/task_status.h"
 #include "rig.h"
 #include "swarm/files.h"
 
@@ -42,7 +43,8 @@ class RebootTest : public testing::Test {
   }
   void ExpectEndedWithNode(const std::string& id) {
     EXPECT_EQ(rig.manager.Newest(id).state(), pb::SHUTDOWN);
-    EXPECT_EQ(rig.manager.Newest(id).message(), reasons::kNodeShutDownMessage);
+    EXPECT_EQ(rig.manager.Newest(id).message(),
+              conditions::TextOf(conditions::TaskReason::kReboot));
   }
 
   Rig rig;
@@ -55,8 +57,8 @@ TEST_F(RebootTest, TheManagersHearAtOnceAndATaskGetsItsGracePeriod) {
   RunDatabase();
   ShutDown();
   const pb::NodeDescription described = rig.manager.session_requests.back().description();
-  EXPECT_TRUE(reasons::IsShuttingDown(described));
-  EXPECT_TRUE(constraint::OutageOf(described, "other"));
+  EXPECT_TRUE(conditions::IsRebooting(described));
+  EXPECT_TRUE(conditions::OutageOf(described, "other"));
   EXPECT_GT(limit, 600s);
   rig.Assign({db, MakeTask("late")});
   rig.sim.RunFor(590s);
@@ -66,6 +68,14 @@ TEST_F(RebootTest, TheManagersHearAtOnceAndATaskGetsItsGracePeriod) {
   ExitWithZero("db");
   EXPECT_TRUE(tasks_stopped);
   ExpectEndedWithNode("db");
+}
+
+TEST_F(RebootTest, AGracePeriodCountsForAtMostADay) {
+  db.mutable_spec()->mutable_container()->mutable_stop_grace_period()->set_seconds(1'000'000);
+  rig.Assign({db});
+  ShutDown();
+  EXPECT_GT(limit, 24h);
+  EXPECT_LT(limit, 25h);
 }
 
 TEST_F(RebootTest, TheShutdownNeedsNoManager) {
@@ -78,7 +88,7 @@ TEST_F(RebootTest, TheShutdownNeedsNoManager) {
   rig.manager.mute = false;
   Boot("second");
   ExpectEndedWithNode("db");
-  EXPECT_FALSE(reasons::IsShuttingDown(rig.manager.session_requests.back().description()));
+  EXPECT_FALSE(conditions::IsRebooting(rig.manager.session_requests.back().description()));
 }
 
 TEST_F(RebootTest, AHungExecutorDelaysTheShutdownOnlyUntilTheLimit) {

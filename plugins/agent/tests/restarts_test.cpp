@@ -4,7 +4,8 @@
 #include <filesystem>
 #include <random>
 
-#include "reasons/clones.h"
+#include "conditions/node_status.h"
+#include "model/options.h"
 #include "restart_rules.h"
 #include "rig.h"
 #include "support/process.h"
@@ -110,6 +111,26 @@ TEST_F(LocalRestartTest, ObeysTheRestartCondition) {
   EXPECT_FALSE(RestartDelayOf(MakeTask("any"), pb::SHUTDOWN, {}, {}));
 }
 
+TEST(LocalRestartRuleTest, FollowsOnlyATaskThatHasRunHere) {
+  const struct {
+    pb::TaskState end;
+    std::uint64_t restarts;
+    bool may_complete;
+    bool follows;
+  } cases[] = {
+      {pb::REJECTED, 0, false, false}, {pb::REJECTED, 1, false, true},
+      {pb::ORPHANED, 1, false, false}, {pb::COMPLETE, 0, true, false},
+      {pb::FAILED, 0, true, true},
+  };
+  for (const auto& one : cases) {
+    pb::Task task;
+    if (one.may_complete)
+      option::kMayComplete.Set(task.mutable_service_annotations()->mutable_labels(), "true");
+    EXPECT_EQ(RestartDelayOf(task, one.end, {one.restarts, {}}, {}).has_value(), one.follows)
+        << pb::TaskState_Name(one.end) << " after " << one.restarts;
+  }
+}
+
 TEST_F(LocalRestartTest, DoesNotRestartATaskBesideItsSuccessor) {
   LoseManager({web, MakeTask("next")});
   EXPECT_FALSE(RunsAfterCrash());
@@ -121,7 +142,7 @@ TEST_F(LocalRestartTest, ARefusedCloneRunsNothing) {
   rig.manager.refuse = Status(Code::kAlreadyExists, "a clone", Cause::kClonedNode);
   rig.sim.RunFor(60s);
   EXPECT_EQ(rig.executor.live_controllers, 0);
-  EXPECT_EQ(rig.manager.session_requests.back().session_id(), reasons::kRefusedCloneSession);
+  EXPECT_EQ(rig.manager.session_requests.back().session_id(), conditions::RefusedCloneSession());
 }
 
 TEST_F(LocalRestartTest, ACloneRemembersItsRefusalUntilItGetsASession) {
@@ -136,7 +157,7 @@ TEST_F(LocalRestartTest, ACloneRemembersItsRefusalUntilItGetsASession) {
   rig.manager.refuse = Status(Code::kAlreadyExists, "a clone", Cause::kClonedNode);
   rig.sim.RunFor(20s);
   rig.manager.refuse.reset();
-  EXPECT_EQ(first_request_after_restart(), reasons::kRefusedCloneSession);
+  EXPECT_EQ(first_request_after_restart(), conditions::RefusedCloneSession());
   EXPECT_EQ(first_request_after_restart(), "");
 }
 

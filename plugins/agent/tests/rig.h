@@ -19,7 +19,7 @@
 #include "rpc/router.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/simulation.h"
-#include "swarmkit/v1/dispatcher.pb.h"
+#include "swarmkit/v1/dispatcher.calls.h"
 
 namespace swarm::agent {
 
@@ -29,64 +29,61 @@ using namespace std::chrono_literals;
 class FakeManager {
  public:
   explicit FakeManager(Router& router) {
-    auto add = [&](std::string_view method, auto handler) {
-      auto made = router.Register("/docker.swarmkit.v1.Dispatcher/" + std::string(method), handler);
+    auto add = [&](auto method, auto handler) {
+      auto made = RegisterMethod(router, method, std::move(handler));
       ASSERT_TRUE(made.ok()) << made.status();
       registrations_.push_back(std::move(*made));
     };
-    add("Session", MakeServerStreamHandler<pb::SessionRequest>([this](auto stream, auto request) {
-          session_requests.push_back(*request);
-          sessions.push_back(stream);
-          if (mute) return;
-          if (refuse) return stream->Finish(*refuse);
-          pb::SessionMessage message = greeting;
-          message.set_session_id("session-" + std::to_string(sessions.size()));
-          Say(message);
-        }));
-    add("Heartbeat", MakeUnaryHandler<pb::HeartbeatRequest>([this](auto, auto request, auto reply) {
-          beats.push_back(request->session_id());
-          if (hold_beats) return held.push_back(std::move(reply));
-          if (beat_error) return reply(*beat_error);
-          pb::HeartbeatResponse response;
-          response.mutable_period()->set_seconds(5);
-          reply(Payload::Of(response));
-        }));
-    add("Assignments",
-        MakeServerStreamHandler<pb::AssignmentsRequest>([this](auto stream, auto request) {
-          assignment_requests.push_back(request->session_id());
-          if (assignments_error) return stream->Finish(*assignments_error);
-          assignments = stream;
-          assignments_opened += 1;
-        }));
-    add("Tasks",
-        MakeServerStreamHandler<pb::TasksRequest>([this](auto stream, auto) { tasks = stream; }));
-    add("UpdateTaskStatus",
-        MakeUnaryHandler<pb::UpdateTaskStatusRequest>([this](auto, auto request, auto reply) {
-          calls += 1;
-          for (const auto& update : request->updates()) {
-            if (update_errors.contains(update.task_id())) {
-              return reply(update_errors[update.task_id()]);
-            }
-          }
-          for (const auto& update : request->updates()) {
-            reports.emplace_back(update.task_id(), update.status());
-          }
-          if (hold_replies) {
-            held.push_back(std::move(reply));
-          } else {
-            reply(Payload::Of(pb::UpdateTaskStatusResponse()));
-          }
-        }));
+    add(pb::Dispatcher::kSession, [this](auto stream, auto request) {
+      session_requests.push_back(*request);
+      sessions.push_back(stream);
+      if (mute) return;
+      if (refuse) return stream->Finish(*refuse);
+      pb::SessionMessage message = greeting;
+      message.set_session_id("session-" + std::to_string(sessions.size()));
+      Say(message);
+    });
+    add(pb::Dispatcher::kHeartbeat, [this](auto, auto request, auto reply) {
+      beats.push_back(request->session_id());
+      if (hold_beats) return held.push_back(std::move(reply));
+      if (beat_error) return reply(*beat_error);
+      pb::HeartbeatResponse response;
+      response.mutable_period()->set_seconds(5);
+      reply(Payload::Of(response));
+    });
+    add(pb::Dispatcher::kAssignments, [this](auto stream, auto request) {
+      assignment_requests.push_back(request->session_id());
+      if (assignments_error) return stream->Finish(*assignments_error);
+      assignments = stream;
+      assignments_opened += 1;
+    });
+    add(pb::Dispatcher::kTasks, [this](auto stream, auto) { tasks = stream; });
+    add(pb::Dispatcher::kUpdateTaskStatus, [this](auto, auto request, auto reply) {
+      calls += 1;
+      for (const auto& update : request->updates()) {
+        if (update_errors.contains(update.task_id())) {
+          return reply(update_errors[update.task_id()]);
+        }
+      }
+      for (const auto& update : request->updates()) {
+        reports.emplace_back(update.task_id(), update.status());
+      }
+      if (hold_replies) {
+        held.push_back(std::move(reply));
+      } else {
+        reply(Payload::Of(pb::UpdateTaskStatusResponse()));
+      }
+    });
   }
 
   void TakeVolumeReports(Router& router) {
-    auto made = router.Register(
-        "/docker.swarmkit.v1.Dispatcher/UpdateVolumeStatus",
-        MakeUnaryHandler<pb::UpdateVolumeStatusRequest>([this](auto, auto request, auto reply) {
-          if (volume_error) return reply(*volume_error);
-          for (const auto& update : request->updates()) unpublished.push_back(update.id());
-          reply(Payload::Of(pb::UpdateVolumeStatusResponse()));
-        }));
+    auto made = RegisterMethod(router, pb::Dispatcher::kUpdateVolumeStatus,
+                               [this](auto, auto request, auto reply) {
+                                 if (volume_error) return reply(*volume_error);
+                                 for (const auto& update : request->updates())
+                                   unpublished.push_back(update.id());
+                                 reply(Payload::Of(pb::UpdateVolumeStatusResponse()));
+                               });
     ASSERT_TRUE(made.ok()) << made.status();
     registrations_.push_back(std::move(*made));
   }

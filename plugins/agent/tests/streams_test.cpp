@@ -6,6 +6,7 @@
 #include "rig.h"
 #include "stream_listener.h"
 #include "stream_stubs.h"
+#include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::agent {
 namespace {
@@ -44,11 +45,9 @@ class TwoManagers final : public ManagerSource {
 class StreamsTest : public testing::Test {
  protected:
   StreamsTest() {
-    for (const char* method : {"Listen", "Attach"}) {
-      registrations.push_back(
-          *rig.router.Register(std::string("/swarmd.v1.TaskStreamBroker/") + method,
-                               std::shared_ptr<StreamHandler>(broker)));
-    }
+    using Broker = swarmd::v1::TaskStreamBroker;
+    for (const char* path : {Broker::kListen.path, Broker::kAttach.path})
+      registrations.push_back(*rig.router.Register(path, std::shared_ptr<StreamHandler>(broker)));
   }
   ~StreamsTest() override {
     if (listener) listener->Close();

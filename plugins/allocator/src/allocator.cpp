@@ -118,26 +118,20 @@ void Allocator::Report(const char* what, const std::string& id, const Status& st
 
 void Allocator::BeforeScan(const View& view) {
   ReadPools(view);
-  (void)view.FindMessages(Table::kNetwork, By::All(), [this](const MessagePtr& message) {
-    const auto& network = static_cast<const pb::Network&>(*message);
+  (void)view.ForEach<pb::Network>(By::All(), [this](const pb::Network& network) {
     if (IsAllocated(network)) {
       Report("network.id", network.id(), ledger_.networks().Restore(network));
     } else {
       networks_.insert(network.id());
     }
-    return true;
   });
-  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view.ForEach<pb::Node>(By::All(), [this](const pb::Node& node) {
     Report("node.id", node.id(), ledger_.RestoreNode(node));
     nodes_.insert(node.id());
-    return true;
   });
-  (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
+  (void)view.ForEach<pb::Service>(By::All(), [this](const pb::Service& service) {
     Report("service.id", service.id(), ledger_.RestoreService(service));
     services_.insert(service.id());
-    return true;
   });
 }
 
@@ -212,7 +206,7 @@ void Allocator::Follow(const Commit& commit) {
 }
 
 void Allocator::OnNetwork(const Event& event) {
-  const auto& network = static_cast<const pb::Network&>(*event.object);
+  const auto& network = *event.As<pb::Network>();
   const std::string& id = network.id();
   if (event.change == Change::kRemove) {
     networks_.erase(id);
@@ -226,14 +220,12 @@ void Allocator::OnNetwork(const Event& event) {
     freed_ = true;
   }
   // Whose addresses on it go, or come.
-  (void)context_.Read()->FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    nodes_.insert(static_cast<const pb::Node&>(*message).id());
-    return true;
-  });
+  (void)context_.Read()->ForEach<pb::Node>(
+      By::All(), [this](const pb::Node& node) { nodes_.insert(node.id()); });
 }
 
 void Allocator::OnService(const Event& event) {
-  const auto& service = static_cast<const pb::Service&>(*event.object);
+  const auto& service = *event.As<pb::Service>();
   if (event.change == Change::kRemove) {
     services_.erase(service.id());
     waiting_services_.erase(service.id());
@@ -245,7 +237,7 @@ void Allocator::OnService(const Event& event) {
 }
 
 void Allocator::OnNode(const Event& event) {
-  const auto& node = static_cast<const pb::Node&>(*event.object);
+  const auto& node = *event.As<pb::Node>();
   if (event.change == Change::kRemove) {
     nodes_.erase(node.id());
     waiting_nodes_.erase(node.id());
@@ -253,7 +245,7 @@ void Allocator::OnNode(const Event& event) {
     return;
   }
   // Nodes change often, with every report of their state.
-  const auto* before = static_cast<const pb::Node*>(event.old_object.get());
+  const auto* before = event.OldAs<pb::Node>();
   const bool known = before && CanOverlay(*before) == CanOverlay(node) &&
                      before->attachments_size() == node.attachments_size();
   if (!known) nodes_.insert(node.id());

@@ -5,7 +5,7 @@
 
 #include "swarm/rpc_typed.h"
 #include "swarm/task.h"
-#include "swarmkit/v1/resource.pb.h"
+#include "swarmkit/v1/resource.calls.h"
 
 namespace swarm::allocator {
 
@@ -119,14 +119,12 @@ class Service {
 };
 
 template <class Request>
-std::shared_ptr<UnaryHandler> HandlerOf(const std::shared_ptr<Service>& service,
-                                        void (Service::*method)(const CallContext&, const Request&,
-                                                                UnaryReply)) {
-  return MakeUnaryHandler<Request>([service, method](const CallContextPtr& context,
-                                                     const std::shared_ptr<const Request>& request,
-                                                     UnaryReply reply) {
+auto HandlerOf(const std::shared_ptr<Service>& service,
+               void (Service::*method)(const CallContext&, const Request&, UnaryReply)) {
+  return [service, method](const CallContextPtr& context,
+                           const std::shared_ptr<const Request>& request, UnaryReply reply) {
     ((*service).*method)(*context, *request, std::move(reply));
-  });
+  };
 }
 
 }  // namespace
@@ -141,17 +139,16 @@ void Attachments::Start(Function<void(Status)> done) noexcept {
   if (!store.ok()) return done(store.status());
   const auto service = std::make_shared<Service>(**store, context_.runtime());
   Status status;
-  const auto add = [&](std::string_view method, std::shared_ptr<UnaryHandler> handler) {
-    auto made = context_.router().Register(
-        "/docker.swarmkit.v1.ResourceAllocator/" + std::string(method), std::move(handler));
+  const auto add = [&](auto method, auto fn) {
+    auto made = RegisterMethod(context_.router(), method, std::move(fn));
     if (made.ok()) {
       registrations_.push_back(std::move(*made));
     } else if (status.ok()) {
       status = made.status();
     }
   };
-  add("AttachNetwork", HandlerOf(service, &Service::Attach));
-  add("DetachNetwork", HandlerOf(service, &Service::Detach));
+  add(pb::ResourceAllocator::kAttachNetwork, HandlerOf(service, &Service::Attach));
+  add(pb::ResourceAllocator::kDetachNetwork, HandlerOf(service, &Service::Detach));
   done(std::move(status));
 }
 

@@ -70,11 +70,11 @@ std::shared_ptr<const pb::Network> Ledger::Ingress(const Reader& reader) {
   if (found && IsIngress(*found)) return found;
   found = nullptr;
   // A table without this query would be a defect of the store; no network is the safe reading.
-  (void)reader.FindMessages(Table::kNetwork, By::All(), [&found](const MessagePtr& message) {
-    auto network = std::static_pointer_cast<const pb::Network>(message);
-    if (IsIngress(*network)) found = std::move(network);
-    return found == nullptr;
-  });
+  (void)reader.ForEach<pb::Network>(By::All(),
+                                    [&found](std::shared_ptr<const pb::Network> network) {
+                                      if (IsIngress(*network)) found = std::move(network);
+                                      return found == nullptr;
+                                    });
   if (found) ingress_ = found->id();
   return found;
 }

@@ -9,8 +9,7 @@
 #include <utility>
 
 #include "fields/difference.h"
-#include "privileges/labels.h"
-#include "swarm/placement.h"
+#include "model/options.h"
 #include "swarmd/v1/audit.pb.h"
 
 namespace swarm::audit {
@@ -18,9 +17,9 @@ namespace swarm::audit {
 namespace api = ::swarmd::v1;
 
 inline bool GivesPrivileges(std::string_view label) {
-  return label == privileges::kPrivilegedLabel || label == privileges::kDevicesLabel ||
-         label == privileges::kGpusLabel || label == privileges::kDockerSocketLabel ||
-         label == kExecutorLabel;
+  return label == option::kPrivileged.key || label == option::kDevices.key ||
+         label == option::kGpus.key || label == option::kDockerSocket.key ||
+         label == option::kExecutor.key;
 }
 
 // Returns whether the field decides what a service runs, or what its tasks can reach.

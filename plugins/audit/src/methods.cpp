@@ -16,6 +16,7 @@
 #include "field_changes.h"
 #include "fields/options.h"
 #include "fields/secret_fields.h"
+#include "model/stack.h"
 #include "swarm/check.h"
 #include "swarm/store_errors.h"
 #include "swarmd/v1/images.pb.h"
@@ -96,11 +97,10 @@ const pb::Annotations* AnnotationsOf(const Message* holder) {
 }
 
 void SetNameAndStack(const pb::Annotations* annotations, api::AuditRecord* record) {
-  static const std::string kLabel = access::kStackLabel;
   if (annotations == nullptr) return;
   record->set_name(annotations->name());
-  const auto stack = annotations->labels().find(kLabel);
-  if (stack != annotations->labels().end()) record->set_stack(stack->second);
+  if (const std::string* stack = model::StackLabelIn(annotations->labels()))
+    record->set_stack(*stack);
 }
 
 void SetObject(const Message* object, api::AuditRecord* record) {
@@ -642,7 +642,7 @@ std::optional<api::AuditRecord> RecordOf(std::string_view plugin, const Event& e
   const Message* before = Child(event.old_object.get(), "spec");
   const Message* after = Child(event.object.get(), "spec");
   if (event.change == Change::kCreate && event.table == Table::kService)
-    AddEssentials(static_cast<const pb::Service&>(*event.object).spec(), &record);
+    AddEssentials(event.As<pb::Service>()->spec(), &record);
   if (event.change != Change::kUpdate) return record;
   if (before == nullptr || after == nullptr) return std::nullopt;
   if (event.table == Table::kSecret || event.table == Table::kConfig) {

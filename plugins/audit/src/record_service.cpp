@@ -7,6 +7,7 @@
 
 #include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/audit.calls.h"
 
 namespace swarm::audit {
 namespace {
@@ -59,21 +60,21 @@ void RecordService::AskManager(std::uint64_t id, const Member& member,
   ++search.awaited;
   CallOptions options;
   options.timeout = kManagerTimeout;
-  CallUnary<api::ListRecordsResponse>(
-      **channel, "/swarmd.v1.AuditPeers/ReadRecords", std::move(options), request,
-      Bind(loop_, weak_from_this(),
-           [this, id, node_id = member.node_id](
-               const Result<std::shared_ptr<const api::ListRecordsResponse>>& answer) {
-             Search& waiting = searches_.at(id);
-             if (answer.ok()) {
-               waiting.answered.insert(node_id);
-               const auto& records = (*answer)->records();
-               waiting.records.insert(waiting.records.end(), records.rbegin(), records.rend());
-             } else {
-               AddUnread(waiting, node_id, answer.status());
-             }
-             OnSourceAnswered(id);
-           }));
+  CallUnary(**channel, api::AuditPeers::kReadRecords, std::move(options), request,
+            Bind(loop_, weak_from_this(),
+                 [this, id, node_id = member.node_id](
+                     const Result<std::shared_ptr<const api::ListRecordsResponse>>& answer) {
+                   Search& waiting = searches_.at(id);
+                   if (answer.ok()) {
+                     waiting.answered.insert(node_id);
+                     const auto& records = (*answer)->records();
+                     waiting.records.insert(waiting.records.end(), records.rbegin(),
+                                            records.rend());
+                   } else {
+                     AddUnread(waiting, node_id, answer.status());
+                   }
+                   OnSourceAnswered(id);
+                 }));
 }
 
 void RecordService::AddUnread(Search& search, const std::string& node_id, const Status& why) const {

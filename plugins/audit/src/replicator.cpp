@@ -5,6 +5,7 @@
 #include "swarm/bind.h"
 #include "swarm/network.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/audit.calls.h"
 
 namespace swarm::audit {
 namespace {
@@ -73,9 +74,8 @@ void Replicator::Ask(Source& source) {
                                   {{"node.id", source.node_id}, {"error", added.message()}});
     AskAgain(source, added);
   };
-  CallUnary<api::CopyRecordsResponse>(
-      *source.channel, "/swarmd.v1.AuditPeers/CopyRecords", std::move(options), request,
-      Bind(loop_, std::weak_ptr(sources_.at(source.node_id)), answered));
+  CallUnary(*source.channel, api::AuditPeers::kCopyRecords, std::move(options), request,
+            Bind(loop_, std::weak_ptr(sources_.at(source.node_id)), answered));
 }
 
 void Replicator::AskAgain(Source& source, const Status& last) {

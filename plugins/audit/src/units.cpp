@@ -10,6 +10,7 @@
 #include "swarm/bind.h"
 #include "swarm/provides.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/audit.calls.h"
 
 namespace swarm::audit {
 namespace {
@@ -74,16 +75,14 @@ class NodeUnit final : public Provides<Recorder> {
     const auto copy = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
       replicator_->Serve(*request, std::move(reply));
     };
-    SWARM_ASSIGN_OR_RETURN(
-        registrations_.emplace_back(),
-        context_.router().Register("/swarmd.v1.AuditPeers/CopyRecords",
-                                   MakeUnaryHandler<api::CopyRecordsRequest>(
-                                       Bind(copy_loop_, std::weak_ptr(replicator_), copy))));
+    SWARM_ASSIGN_OR_RETURN(registrations_.emplace_back(),
+                           RegisterMethod(context_.router(), api::AuditPeers::kCopyRecords,
+                                          Bind(copy_loop_, std::weak_ptr(replicator_), copy)));
     SWARM_ASSIGN_OR_RETURN(
         auto filter, AddCallFilter(context_.router(), MakeRecordingFilter(log_, manager_, loop_)));
     registrations_.push_back(std::move(filter));
-    SWARM_RETURN_IF_ERROR(Serve("/swarmd.v1.Audit/ListRecords", true));
-    return Serve("/swarmd.v1.AuditPeers/ReadRecords", false);
+    SWARM_RETURN_IF_ERROR(Serve(api::Audit::kListRecords.path, true));
+    return Serve(api::AuditPeers::kReadRecords.path, false);
   }
 
   Status Serve(std::string_view method, bool ask_others) {

@@ -224,7 +224,7 @@ TEST_F(RecordsTest, DryRunsAndReadsWithoutJoinTokensAreNotRecorded) {
 TEST_F(RecordsTest, AValidationIsRecordedOnlyIfARightIsMissing) {
   const auto validate = [this](const std::string& answer) {
     return Of<validation::Request>(
-        validation::kValidateDeployment,
+        "/swarmd.v1.Deployments/ValidateDeployment",
         "writes { load_image: 'a' } writes { create_secret { spec { annotations { name: 'pw' } "
         "data: 'VALUE' } } }",
         {}, Payload::Of(FromText<validation::Response>(answer)));

@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "automation/labels.h"
 #include "automation/update_state.h"
+#include "model/option_check.h"
 #include "swarm/times.h"
 
 namespace swarm::autoscaler {
@@ -60,10 +60,8 @@ void Autoscaler::ScheduleNextRound() {
 // Each service is queried separately, so that none waits for another service's query.
 void Autoscaler::AskAll() {
   std::set<std::string> present;
-  (void)context_.Read()->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
-    if (automation::Labels(service.spec(), kPrefix).any()) present.insert(service.id());
-    return true;
+  (void)context_.Read()->ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
+    if (model::OptionCheck(model::Of(service), "autoscaler").any()) present.insert(service.id());
   });
   std::erase_if(tracked_, [&present](const auto& entry) { return !present.contains(entry.first); });
   for (const std::string& id : present) {

@@ -1,20 +1,20 @@
 #include "scaling.h"
 
+#include <fmt/core.h>
+
 #include <chrono>
 #include <cmath>
-#include <limits>
+#include <string_view>
 #include <utility>
 
-#include "automation/labels.h"
 #include "base/units.h"
+#include "model/option_check.h"
 #include "numbers.h"
 #include "prometheus.h"
 
 namespace swarm::autoscaler {
 namespace {
 
-constexpr std::uint64_t kMostReplicas = 100'000;
-constexpr Duration kLongestCooldown = std::chrono::hours(24);
 constexpr double kNanos = 1e9;
 
 std::optional<double> Positive(std::string_view text) {
@@ -48,114 +48,92 @@ std::string Quoted(std::string_view text) {
   return out + '"';
 }
 
-// Returns cAdvisor's series of a service's containers.
-std::string Series(const char* name, const pb::ServiceSpec& spec, const Defaults& defaults) {
-  std::string out = std::string(name) + "{container_label_com_docker_swarm_service_name=" +
-                    Quoted(spec.annotations().name());
-  if (!defaults.selector.empty()) out += "," + defaults.selector;
-  return out + "}[" +
-         std::to_string(std::chrono::ceil<std::chrono::seconds>(defaults.window).count()) + "s]";
-}
-
-std::string ByTask(const std::string& expression) {
-  return "sum by (" + std::string(kTaskLabel) + ") (" + expression + ")";
-}
-
 class Reader {
  public:
   Reader(const pb::ServiceSpec& spec, const Defaults& defaults)
-      : spec_(spec), defaults_(defaults), labels_(spec, kPrefix) {}
+      : service_(model::Of(spec)), defaults_(defaults), check_(service_, "autoscaler") {}
 
   Result<std::optional<Scaling>> Read() {
-    if (!labels_.any()) return std::optional<Scaling>();
-    ReadRange();
+    if (!check_.any()) return std::optional<Scaling>();
+    scaling_.min = service_.Value(option::kAutoscaleMin);
+    scaling_.max = service_.Value(option::kAutoscaleMax);
+    scaling_.cooldown = service_.Get(option::kAutoscaleCooldown).value_or(defaults_.cooldown);
     ReadCpu();
     ReadMemory();
-    ReadQuery();
-    scaling_.cooldown = labels_.Time("cooldown", kLongestCooldown).value_or(defaults_.cooldown);
-    SWARM_RETURN_IF_ERROR(labels_.Finish());
+    if (const auto query = service_.Get(option::kAutoscaleQuery)) {
+      scaling_.metrics.push_back({fmt::format("label {}", option::kAutoscaleQuery.key),
+                                  std::string(*query), service_.Value(option::kAutoscaleTarget)});
+    }
+    SWARM_RETURN_IF_ERROR(check_.Finish());
     SWARM_RETURN_IF_ERROR(CheckCombination());
     return std::optional<Scaling>(std::move(scaling_));
   }
 
  private:
-  Status Wrong(const std::string& why) const {
-    return {Code::kInvalidArgument, "service " + spec_.annotations().name() + " " + why};
+  Status Wrong(std::string_view why) const {
+    return {Code::kInvalidArgument, fmt::format("service {} {}", service_.name(), why)};
   }
 
-  void ReadRange() {
-    const auto min = labels_.Count("min", 0, kMostReplicas);
-    const auto max = labels_.Count("max", 1, kMostReplicas);
-    has_range_ = min && max;
-    scaling_.min = min.value_or(1);
-    scaling_.max = max.value_or(1);
+  // Returns the limit of a resource, or else its reservation.
+  double AmountOf(std::int64_t (pb::Resources::*amount)() const) const {
+    const auto& resources = service_.task().resources();
+    const std::int64_t limit = (resources.limits().*amount)();
+    return static_cast<double>(limit > 0 ? limit : (resources.reservations().*amount)());
   }
 
   void ReadCpu() {
-    const auto text = labels_.Text("cpu");
+    const auto text = service_.Get(option::kAutoscaleCpu);
     if (!text) return;
-    const auto& resources = spec_.task().resources();
-    const std::int64_t nanos = resources.limits().nano_cpus() > 0
-                                   ? resources.limits().nano_cpus()
-                                   : resources.reservations().nano_cpus();
-    const auto target =
-        text->ends_with('%') ? Share(*text, static_cast<double>(nanos) / kNanos) : Positive(*text);
+    const auto target = text->ends_with('%')
+                            ? Share(*text, AmountOf(&pb::Resources::nano_cpus) / kNanos)
+                            : Positive(*text);
     if (!target) {
-      labels_.Refuse("cpu",
-                     "use a number of CPUs for each task, such as 0.5, or a percentage of the "
-                     "service's CPU limit or reservation, such as 70%");
-      return;
+      return check_.Refuse(
+          option::kAutoscaleCpu,
+          "use a number of CPUs for each task, such as 0.5, or a percentage of the "
+          "service's CPU limit or reservation, such as 70%");
     }
-    AddByTask("cpu", Resource::kCpu,
-              "rate(" + Series("container_cpu_usage_seconds_total", spec_, defaults_) + ")",
-              *target);
+    scaling_.metrics.push_back({fmt::format("label {}", option::kAutoscaleCpu.key),
+                                QueryByTask("rate", "container_cpu_usage_seconds_total"), *target,
+                                true, Resource::kCpu});
   }
 
   void ReadMemory() {
-    const auto text = labels_.Text("memory");
+    const auto text = service_.Get(option::kAutoscaleMemory);
     if (!text) return;
-    const auto& resources = spec_.task().resources();
-    const std::int64_t bytes = resources.limits().memory_bytes() > 0
-                                   ? resources.limits().memory_bytes()
-                                   : resources.reservations().memory_bytes();
     const auto target =
-        text->ends_with('%') ? Share(*text, static_cast<double>(bytes)) : Bytes(*text);
+        text->ends_with('%') ? Share(*text, AmountOf(&pb::Resources::memory_bytes)) : Bytes(*text);
     if (!target) {
-      labels_.Refuse("memory",
-                     "use the memory of each task, such as 400MiB, or a percentage of the "
-                     "service's memory limit or reservation, such as 80%");
-      return;
+      return check_.Refuse(option::kAutoscaleMemory,
+                           "use the memory of each task, such as 400MiB, or a percentage of the "
+                           "service's memory limit or reservation, such as 80%");
     }
-    AddByTask(
-        "memory", Resource::kMemory,
-        "avg_over_time(" + Series("container_memory_working_set_bytes", spec_, defaults_) + ")",
-        *target);
+    scaling_.metrics.push_back({fmt::format("label {}", option::kAutoscaleMemory.key),
+                                QueryByTask("avg_over_time", "container_memory_working_set_bytes"),
+                                *target, true, Resource::kMemory});
   }
 
-  void ReadQuery() {
-    const auto query = labels_.Text("query");
-    const auto target = labels_.Number("target");
-    has_query_ = query.has_value();
-    query_incomplete_ = has_query_ != target.has_value();
-    if (query && target) {
-      scaling_.metrics.push_back({labels_.NameOf("query"), *query, *target, false});
-    }
-  }
-
-  void AddByTask(std::string_view name, Resource resource, const std::string& expression,
-                 double target) {
-    scaling_.metrics.push_back({labels_.NameOf(name), ByTask(expression), target, true, resource});
+  // Returns a query that applies `function` to one of cAdvisor's series of the service's
+  // containers.
+  std::string QueryByTask(std::string_view function, std::string_view series) const {
+    std::string selector =
+        "container_label_com_docker_swarm_service_name=" + Quoted(service_.name());
+    if (!defaults_.selector.empty()) selector += "," + defaults_.selector;
+    return fmt::format("sum by ({}) ({}({}{{{}}}[{}s]))", kTaskLabel, function, series, selector,
+                       std::chrono::ceil<std::chrono::seconds>(defaults_.window).count());
   }
 
   Status CheckCombination() const {
-    if (!spec_.has_replicated()) return Wrong("cannot be scaled, because it is not replicated");
-    if (!has_range_) {
+    if (!service_.spec().has_replicated())
+      return Wrong("cannot be scaled, because it is not replicated");
+    if (!service_.Has(option::kAutoscaleMin) || !service_.Has(option::kAutoscaleMax)) {
       return Wrong("needs the labels swarm.autoscale.min and swarm.autoscale.max to be scaled");
     }
     if (scaling_.min > scaling_.max) {
       return Wrong("has a higher swarm.autoscale.min than swarm.autoscale.max");
     }
-    if (query_incomplete_) {
+    const bool has_query = service_.Has(option::kAutoscaleQuery);
+    if (has_query != service_.Has(option::kAutoscaleTarget)) {
       return Wrong("needs both swarm.autoscale.query and swarm.autoscale.target, or neither");
     }
     if (scaling_.metrics.empty()) {
@@ -163,7 +141,7 @@ class Reader {
           "needs one of the labels swarm.autoscale.cpu, swarm.autoscale.memory and "
           "swarm.autoscale.query to be scaled");
     }
-    if (scaling_.min == 0 && !has_query_) {
+    if (scaling_.min == 0 && !has_query) {
       return Wrong(
           "has the label swarm.autoscale.min with 0; without a swarm.autoscale.query nothing "
           "could tell when it is needed again, so use 1");
@@ -171,13 +149,10 @@ class Reader {
     return Status::Ok();
   }
 
-  const pb::ServiceSpec& spec_;
+  const model::Service service_;
   const Defaults& defaults_;
-  automation::Labels labels_;
+  model::OptionCheck check_;
   Scaling scaling_;
-  bool has_range_ = false;
-  bool has_query_ = false;
-  bool query_incomplete_ = false;
 };
 
 }  // namespace

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "swarm/runtime.h"
@@ -14,8 +13,6 @@
 namespace swarm::autoscaler {
 
 namespace pb = ::docker::swarmkit::v1;
-
-inline constexpr std::string_view kPrefix = "swarm.autoscale";
 
 enum class Resource : unsigned char { kNone, kCpu, kMemory };
 

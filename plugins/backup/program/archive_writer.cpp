@@ -1,18 +1,18 @@
 // Joins the stored list of a volume's files with the contents that `restic dump` prints.
-#include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <optional>
 
 #include "base/encoding.h"
 #include "base/fd.h"
 #include "base/strings.h"
 #include "program.h"
+#include "tar/reader.h"
+#include "tar/writer.h"
 #include "volumes/file_list.h"
 
 namespace swarm::backup::program {
@@ -37,27 +37,20 @@ class Dump {
 
   // Advances to the next file that is not empty, and returns its size, or 0 at the end.
   std::int64_t NextFile() {
-    if (!tar_) {
-      tar_.reset(archive_read_new(), archive_read_free);
-      archive_read_support_format_tar(tar_.get());
-      archive_read_support_format_empty(tar_.get());
-      archive_read_set_format_option(tar_.get(), "tar", "mac-ext", nullptr);
-      if (archive_read_open_fd(tar_.get(), output_.get(), kPieceBytes) != ARCHIVE_OK) Abandon();
-    }
-    for (archive_entry* entry = nullptr;;) {
-      const int result = archive_read_next_header(tar_.get(), &entry);
-      if (result == ARCHIVE_EOF) return 0;
-      if (result < ARCHIVE_WARN) Abandon();
+    if (!tar_) tar_.emplace(output_.get(), kPieceBytes, tar::kEmpty);
+    while (archive_entry* entry = tar_->Next()) {
       if (archive_entry_filetype(entry) == AE_IFREG && archive_entry_size(entry) > 0)
         return archive_entry_size(entry);
     }
+    if (tar_->failed()) Abandon();
+    return 0;
   }
 
   template <class Sink>
   void Copy(std::int64_t size, Sink sink) {
     while (size > 0) {
       const std::size_t most = std::min(buffer_.size(), static_cast<std::size_t>(size));
-      const ssize_t got = tar_ ? archive_read_data(tar_.get(), buffer_.data(), most)
+      const ssize_t got = tar_ ? static_cast<ssize_t>(tar_->Read({buffer_.data(), most}))
                                : read(output_.get(), buffer_.data(), most);
       if (got <= 0) Abandon();
       sink(std::string_view(buffer_.data(), static_cast<std::size_t>(got)));
@@ -80,73 +73,27 @@ class Dump {
  private:
   pid_t restic_ = 0;
   base::Fd output_;
-  std::shared_ptr<archive> tar_;
+  std::optional<tar::Reader> tar_;
   std::string buffer_ = std::string(kPieceBytes, '\0');
 };
 
-class TarWriter {
- public:
-  // Chooses the header format for extended attributes. GNU tar reads only the SCHILY format, but
-  // libarchive does not decode the names in that format.
-  explicit TarWriter(bool for_gnu_tar) {
-    archive_write_set_format_pax(tar_.get());
-    archive_write_set_format_option(tar_.get(), "pax", "xattrheader",
-                                    for_gnu_tar ? "SCHILY" : "LIBARCHIVE");
-    archive_write_set_bytes_per_block(tar_.get(), kPieceBytes);
-    archive_write_set_bytes_in_last_block(tar_.get(), 1);
-    Check(archive_write_open_fd(tar_.get(), 1));
-  }
-
-  // Writes the file's header. Returns false for a further hard link, which has no content.
-  bool Begin(const std::string& path, const ListedFile& file) {
-    const std::shared_ptr<archive_entry> owner(archive_entry_new(), archive_entry_free);
-    archive_entry* const entry = owner.get();
-    archive_entry_copy_pathname(entry, path.c_str());
-    archive_entry_set_mode(entry, static_cast<mode_t>(file.mode));
-    archive_entry_set_uid(entry, file.user);
-    archive_entry_set_gid(entry, file.group);
-    archive_entry_set_mtime(entry, file.seconds, file.nanos);
-    const std::string& first =
-        file.links > 1 ? first_names_.try_emplace(file.inode, path).first->second : path;
-    if (first != path) {
-      archive_entry_copy_hardlink(entry, first.c_str());
-    } else {
-      AddContentFields(file, entry);
-    }
-    Check(archive_write_header(tar_.get(), entry));
-    return first == path;
-  }
-
-  void Write(std::string_view data) {
-    Check(archive_write_data(tar_.get(), data.data(), data.size()));
-  }
-  void Close() { Check(archive_write_close(tar_.get())); }
-
- private:
-  static void AddContentFields(const ListedFile& file, archive_entry* entry) {
-    archive_entry_set_size(entry, file.size);
-    if (S_ISLNK(file.mode)) archive_entry_copy_symlink(entry, file.link_target.c_str());
-    std::string_view extents = file.extents;
-    for (std::int64_t at = 0, length = 0;
-         volumes::Decode(&extents, &at) && volumes::Decode(&extents, &length);)
-      archive_entry_sparse_add_entry(entry, at, length);
-    const Words fields = base::Split(file.attributes, '\0');
-    for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
-      const std::string value = base::DecodeBase64(fields[i + 1]).value_or("");
-      archive_entry_xattr_add_entry(entry, fields[i].c_str(), value.data(), value.size());
-    }
-  }
-
-  // libarchive warns of names that are not UTF-8, and leaves their bytes as they are.
-  void Check(la_ssize_t result) const {
-    if (result >= 0 || result == ARCHIVE_WARN) return;
-    const char* why = archive_error_string(tar_.get());
-    Fail(std::string("cannot write the archive: ") + (why != nullptr ? why : ""));
-  }
-
-  const std::shared_ptr<archive> tar_{archive_write_new(), archive_write_free};
-  std::map<std::int64_t, std::string> first_names_;  // the first path of each hard-linked inode
-};
+tar::Header HeaderOf(const std::string& path, const ListedFile& file) {
+  tar::Header header{.path = path,
+                     .mode = static_cast<mode_t>(file.mode),
+                     .size = file.size,
+                     .user = file.user,
+                     .group = file.group,
+                     .modified = {file.seconds, file.nanos},
+                     .link_target = file.link_target};
+  std::string_view extents = file.extents;
+  for (std::int64_t at = 0, length = 0;
+       volumes::Decode(&extents, &at) && volumes::Decode(&extents, &length);)
+    header.extents.emplace_back(at, length);
+  const Words fields = base::Split(file.attributes, '\0');
+  for (std::size_t i = 0; i + 1 < fields.size(); i += 2)
+    header.attributes.emplace_back(fields[i], base::DecodeBase64(fields[i + 1]).value_or(""));
+  return header;
+}
 
 // Calls `visit` with each file and its path, such as "./a/b".
 template <class Visit>
@@ -198,19 +145,29 @@ int WriteArchive(const std::string& snapshot, const std::string& part, bool unwr
     if (contents) contents->Finish();
     return 0;
   }
-  TarWriter tar(unwraps_file);
+  tar::Writer out([](std::string_view data) { return base::WriteAll(1, data); }, kPieceBytes,
+                  unwraps_file ? tar::Format::kPaxForGnuTar : tar::Format::kPaxForLibarchive);
+  const auto check = [&out](bool written) {
+    if (!written) Fail("cannot write the archive: " + out.Why());
+  };
+  std::map<std::int64_t, std::string> first_names;  // the first path of each hard-linked inode
   ForEachFile(list, [&](const std::string& path, const ListedFile& file) {
     if (!IsWithin(path, top) && !IsWithin(top, path)) return;
-    const bool needs_content = tar.Begin(path, file);
+    tar::Header header = HeaderOf(path, file);
+    if (file.links > 1) {
+      const std::string& first = first_names.try_emplace(file.inode, path).first->second;
+      if (first != path) header.original = first;
+    }
+    check(out.Begin(header));
     if (file.size == 0) return;
     if (is_folder && contents->NextFile() != file.size) contents->Abandon();
     contents->Copy(file.size, [&](std::string_view data) {
-      if (needs_content) tar.Write(data);
+      if (header.original.empty()) check(out.Write(data));
     });
   });
   if (is_folder && contents->NextFile() != 0) contents->Abandon();
   if (contents) contents->Finish();
-  tar.Close();
+  check(out.Close());
   return 0;
 }
 

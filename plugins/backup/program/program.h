@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "program_protocol.h"
+
 namespace swarm::backup::program {
 
 using Words = std::vector<std::string>;
@@ -17,6 +19,7 @@ inline constexpr const char* kListFolder = "attributes";
 inline constexpr const char* kDataFolder = "data";
 
 // Stops this process's restic children, and then exits.
+[[noreturn]] void Fail(Failure failure);
 [[noreturn]] void Fail(const std::string& why);
 // Starts restic in `folder`, with its standard output at the descriptor `output`. restic dies with
 // this process. An empty `folder` means the current directory.

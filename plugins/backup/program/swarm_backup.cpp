@@ -27,10 +27,12 @@ namespace {
 // The PIDs of the restic children, for the signal handler. A restore runs two.
 std::array<volatile pid_t, 2> restics{};
 
+}  // namespace
+
 // Stops the restic children with SIGINT, after which restic removes its lock, and exits. restic's
 // FUSE reads are not answered meanwhile, not even with an error, because it would skip each
 // unreadable file and store the rest as a snapshot.
-[[noreturn]] void EndRestics(int /*signal*/) {
+void Fail(Failure failure) {
   constexpr timespec kTick = {.tv_sec = 0, .tv_nsec = 20'000'000};
   for (const pid_t restic : restics) {
     if (restic <= 0) continue;
@@ -38,14 +40,12 @@ std::array<volatile pid_t, 2> restics{};
     for (int ticks = 0; ticks < 50 && waitpid(restic, nullptr, WNOHANG) == 0; ++ticks)
       nanosleep(&kTick, nullptr);
   }
-  _exit(kProgramHasFailed);
+  _exit(static_cast<int>(failure));
 }
-
-}  // namespace
 
 void Fail(const std::string& why) {
   (void)base::WriteAll(2, std::string(kProgramError) + why + "\n");
-  EndRestics(0);
+  Fail(Failure::kOther);
 }
 
 pid_t StartRestic(const Words& command, const std::string& folder, int output) {
@@ -82,7 +82,7 @@ int main(int argc, char** argv) {
   const program::Words words(argv, argv + argc);
   const std::string operation = argc > 4 ? words[1] : "";
   const program::Words rest(words.begin() + std::min(argc, 4), words.end());
-  (void)signal(SIGINT, program::EndRestics);
+  (void)signal(SIGINT, [](int) { program::Fail(swarm::backup::Failure::kOther); });
   if (operation == "save" || operation == "draft")
     return program::RunInView(words[2], words[3], operation == "draft", rest);
   if (operation == "archive" || operation == "extract")

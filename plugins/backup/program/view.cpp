@@ -106,7 +106,7 @@ void Read(fuse_req_t request, fuse_ino_t number, std::size_t size, off_t at,
           fuse_file_info* /*file*/) {
   View& view = ViewOf(request);
   const auto data = view.tree.Read(number - FUSE_ROOT_ID, at, static_cast<std::int64_t>(size));
-  if (!data && !view.is_draft) Fail(std::string(kFileIsGone));
+  if (!data && !view.is_draft) Fail(Failure::kFileIsGone);
   data ? fuse_reply_buf(request, data->data(), data->size()) : fuse_reply_err(request, ESTALE);
 }
 
@@ -160,7 +160,7 @@ fuse_session* Mount(const std::string& mount_point, View* view) {
   fuse_session* session =
       is_private ? fuse_session_new(&arguments, &operations, sizeof operations, view) : nullptr;
   if (session == nullptr || fuse_session_mount(session, mount_point.c_str()) != 0)
-    Fail(std::string(kNoFuse));
+    Fail(Failure::kNoFuse);
   return session;
 }
 

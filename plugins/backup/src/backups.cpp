@@ -6,7 +6,7 @@
 #include "swarm/fingerprint.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
-#include "swarmd/v1/backup.pb.h"
+#include "swarmd/v1/backup.calls.h"
 
 namespace swarm::backup {
 namespace {
@@ -38,7 +38,8 @@ void Backups::Start(Function<void(Status)> done) noexcept {
   loop_ = context_.runtime().NewLoop("backup", LoopKind::kBlocking);
   for (const bool confirm : {true, false}) {
     auto registration = context_.router().Register(
-        confirm ? "/swarmd.v1.Backups/CreateBackup" : "/swarmd.v1.Backups/CreateLocalBackup",
+        confirm ? swarmd::v1::Backups::kCreateBackup.path
+                : swarmd::v1::Backups::kCreateLocalBackup.path,
         MakeServerStreamHandler<swarmd::v1::CreateBackupRequest>(
             OnLoop([this, confirm](ServerStreamPtr stream, const auto& /*request*/) {
               Open(std::move(stream), confirm);

@@ -3,15 +3,12 @@
 #include <algorithm>
 #include <numeric>
 #include "access/volume_owner.h"
+#include "conditions/node_report.h"
 #include "last_policy.h"
-#include "project/labels.h"
+#include "model/service.h"
 #include "service/release_records.h"
-#include "service_data/labels.h"
 #include "swarm/times.h"
-#include "volumes/labels.h"
 #include "volumes/stored_copies.h"
-#include "volumes/task_mounts.h"
-#include "volumes/ties.h"
 #include "volumes/writers.h"
 
 namespace swarm::backup {
@@ -30,13 +27,6 @@ constexpr const char* kReadOnlyReason =
 constexpr const char* kNoHostAccessReason =
     "only tasks see its files; add the label swarm.backup.dump";
 
-bool HasBind(const pb::Service& service, const std::string& path) {
-  return std::ranges::any_of(
-      service.spec().task().container().mounts(), [&](const pb::Mount& mount) {
-        return mount.type() == pb::Mount::BIND && volumes::CleanPath(mount.source()) == path;
-      });
-}
-
 // Returns whether the copy is a read-only folder or a single file of the machine. No slot claims
 // such a path.
 bool IsOnlyRead(const LocalVolume& copy) {
@@ -46,13 +36,13 @@ bool IsOnlyRead(const LocalVolume& copy) {
 // Adds the paths in a Compose project's folder that tasks only read. They have no record in the
 // store, so they are taken from the service's labels.
 void AddProjectPaths(const Reader& store, const ServicePtr& service, ItemsByName* items) {
-  for (const auto& [key, value] : service->spec().annotations().labels()) {
-    const std::size_t colon = value.find(":/");
-    if (!key.starts_with(project::kMountLabelPrefix) || colon == std::string::npos) continue;
-    const std::string path = volumes::CleanPath(value.substr(colon + 1));
-    const std::string node_id = value.substr(0, colon);
+  const model::Service user = model::Of(*service);
+  for (const auto& [node_id, path] : user.ProjectPaths()) {
+    const auto binds_path = [&path](const model::Mount& mount) {
+      return mount.Is(model::Mount::Kind::kFolder) && mount.HoldsData() && mount.source() == path;
+    };
     // The label alone is not trusted: any deployer can write it, but cannot add the bind mount.
-    if (!HasBind(*service, path) || !volumes::MayHoldData(path)) continue;
+    if (std::ranges::none_of(user.Mounts(), binds_path)) continue;
     const bool has_record = std::ranges::any_of(
         volumes::StoredCopies(store, path),
         [&node_id](const auto& copy) { return copy.node_id() == node_id && !IsOnlyRead(copy); });
@@ -64,7 +54,7 @@ void AddProjectPaths(const Reader& store, const ServicePtr& service, ItemsByName
     item.copy.mutable_volume()->set_kind(api::NodeVolume::FOLDER);
     item.copy.set_node_id(node_id);
     item.copy.set_hostname(node ? node->description().hostname() : node_id);
-    item.copy.set_stack(StackOf(*service));
+    item.copy.set_stack(model::StackOf(*service));
     item.created_at = ToWallTime(service->meta().created_at());
   }
 }
@@ -75,25 +65,20 @@ void AddUser(const ServicePtr& service, bool writes, Item* item) {
   if (writes) item->writers[name] = service;
 }
 
-std::string NameOf(const pb::Mount& mount) {
-  return mount.type() == pb::Mount::BIND ? volumes::CleanPath(mount.source()) : mount.source();
-}
-
 // Builds the item for a mount of which no node has a copy.
-Item UnreportedItem(const pb::Service& service, const pb::Mount& mount) {
+Item UnreportedItem(const pb::Service& service, const model::Mount& mount) {
   Item item;
-  item.copy.mutable_volume()->set_name(NameOf(mount));
-  item.copy.set_stack(StackOf(service));
-  const pb::Driver& driver = mount.volume_options().driver_config();
-  const bool is_bind = mount.type() == pb::Mount::BIND;
-  if (mount.type() == pb::Mount::CLUSTER) {
+  item.copy.mutable_volume()->set_name(mount.source());
+  item.copy.set_stack(model::StackOf(service));
+  const bool is_bind = mount.Is(model::Mount::Kind::kFolder);
+  if (mount.Is(model::Mount::Kind::kCluster)) {
     item.not_covered = "it is a cluster volume; use its storage's snapshots";
-  } else if (is_bind && !volumes::MayHoldData(item.name())) {
+  } else if (is_bind && !mount.HoldsData()) {
     item.not_covered = "it is a part of the system, and holds no data";
     item.has_data = false;
-  } else if (is_bind && mount.readonly()) {
+  } else if (is_bind && !mount.writable()) {
     item.not_covered = kReadOnlyReason;
-  } else if (!volumes::IsOnLocalDisk(driver.name(), driver.options())) {
+  } else if (!model::IsOnLocalDisk(mount.driver(), mount.driver_options())) {
     item.not_covered = kNoHostAccessReason;
   } else {
     item.not_covered = "no node has reported it yet";
@@ -117,20 +102,18 @@ ItemsByName StoredItems(const Reader& store) {
   }
   auto services = store.Find<pb::Service>(By::All()).value();
   std::erase_if(services, [](const ServicePtr& service) {
-    return IsScratch(service->spec().annotations().name()) ||
-           service->spec().annotations().labels().contains("swarm.run-of");
+    return IsScratch(service->spec().annotations().name()) || model::Of(*service).IsOneOff();
   });
   for (const ServicePtr& service : services) AddProjectPaths(store, service, &items);
-  const auto has_template = [](const pb::Mount& mount) { return mount.source().contains("{{"); };
   std::map<std::string, ServicePtr> by_name;
   for (const ServicePtr& service : services) {
     by_name[service->spec().annotations().name()] = service;
-    for (const pb::Mount& mount : service->spec().task().container().mounts()) {
+    for (const model::Mount& mount : model::Of(*service).Mounts()) {
       // Skip anonymous volumes and templates, whose copies have other names.
-      if (mount.source().empty() || has_template(mount)) continue;
-      auto& copies = items[NameOf(mount)];
+      if (mount.source().empty() || mount.templated()) continue;
+      auto& copies = items[mount.source()];
       if (copies.empty()) copies[""] = UnreportedItem(*service, mount);
-      for (auto& [node, item] : copies) AddUser(service, !mount.readonly(), &item);
+      for (auto& [node, item] : copies) AddUser(service, mount.writable(), &item);
     }
   }
   // The VOLUMEs of images and the volumes with templated names are known only from claims.
@@ -140,7 +123,7 @@ ItemsByName StoredItems(const Reader& store) {
         const ServicePtr& service = by_name[claim.service()];
         if (!service || item.users.contains(claim.service())) continue;
         if (item.copy.volume().has_slot() ||
-            std::ranges::any_of(service->spec().task().container().mounts(), has_template))
+            std::ranges::any_of(model::Of(*service).Mounts(), &model::Mount::templated))
           AddUser(service, true, &item);
       }
     }
@@ -153,13 +136,13 @@ std::string WhyUnreachable(const Reader& store, const api::BackupSettings& setti
   const api::NodeVolume& volume = item.copy.volume();
   const auto node = store.Get<pb::Node>(item.copy.node_id());
   if (item.dumper) return "";
-  if (node && !node->description().engine().labels().contains(std::string(volumes::kServedLabel)))
+  if (node && !conditions::Has(node->description(), conditions::Ability::kServesVolumes))
     return "its node gives no access to its volumes";
   if (node && node->role() == pb::MANAGER && ContainsRepository(volume, settings))
     return "it contains the backup repository; move the repository, and run `swarmctl backup "
            "enable` with the new path";
   if (item.status.is_file()) return "it is a single file; mount its folder instead";
-  if (!volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
+  if (!model::IsOnLocalDisk(volume.driver(), volume.options()) ||
       (item.copy.state() == LocalVolume::PRESENT && volume.path().empty()))
     return kNoHostAccessReason;
   // Leave out folders that are only read: a restore must not replace a folder such as
@@ -208,9 +191,9 @@ bool MayBeDumped(const Item& item) {
   if (item.writers.size() != 1 || item.copy.node_id().empty()) return false;
   const pb::Service& service = *item.writers.begin()->second;
   const Policy policy = PolicyOf(service.spec());
-  return !policy.dump.empty() &&
-         policy.enabled.value_or(!service_data::IsDisposable(service.spec())) &&
-         service.spec().replicated().replicas() <= 1 && StackOf(service) == item.copy.stack();
+  return !policy.dump.empty() && policy.enabled.value_or(!model::Of(service).IsDisposable()) &&
+         service.spec().replicated().replicas() <= 1 &&
+         model::StackOf(service) == item.copy.stack();
 }
 
 // Decides which volumes are saved as a dump instead of as files: the volume that the label
@@ -230,11 +213,11 @@ void ChooseDumps(Items* all) {
     const ServicePtr& service = place.first;
     const std::string path = PolicyOf(service->spec()).dump_path;
     for (Item* item : items) {
-      const auto is_named = [&](const pb::Mount& mount) {
-        return volumes::CleanPath(mount.target()) == path && Mounts(mount, *item);
+      const auto is_named = [&](const model::Mount& mount) {
+        return mount.target() == path && Mounts(mount, *item);
       };
       if (path.empty() ? counts[place] == 1 || item->copy.volume().probe().database()
-                       : std::ranges::any_of(service->spec().task().container().mounts(), is_named))
+                       : std::ranges::any_of(model::Of(*service).Mounts(), is_named))
         item->dumper = service;
     }
     if (std::ranges::any_of(items, [](const Item* item) { return item->dumper != nullptr; }))
@@ -254,7 +237,7 @@ void ChooseDumps(Items* all) {
 // more backups but not for fewer.
 std::vector<pb::ServiceSpec> PolicySpecsOf(const Reader& store, const Item& item) {
   const auto is_own = [&item](const auto& user) {
-    return StackOf(*user.second) == item.copy.stack();
+    return model::StackOf(*user.second) == item.copy.stack();
   };
   const bool has_own_writer = std::ranges::any_of(item.writers, is_own);
   std::vector<pb::ServiceSpec> specs;
@@ -276,7 +259,7 @@ void ApplyPolicies(const Reader& store, const api::BackupSettings& settings, Wal
   std::vector<Policy> policies;
   item->disposable = true;
   for (const pb::ServiceSpec& spec : PolicySpecsOf(store, *item)) {
-    const bool disposable = service_data::IsDisposable(spec);
+    const bool disposable = model::Of(spec).IsDisposable();
     item->disposable = item->disposable && disposable;
     Policy policy = PolicyOf(spec);
     if (policy.enabled.value_or(!disposable)) policies.push_back(std::move(policy));
@@ -308,11 +291,6 @@ std::vector<std::string> GroupKeysOf(const Item& item) {
 }
 
 }  // namespace
-
-std::string StackOf(const pb::Service& service) {
-  const auto& labels = service.spec().annotations().labels();
-  return labels.contains(access::kStackLabel) ? labels.at(access::kStackLabel) : "";
-}
 
 bool IsScratch(const std::string& name) {
   constexpr std::size_t kIdLength = 25;
@@ -382,10 +360,9 @@ std::vector<Items> GroupsOf(const Items& items) {
   return groups;
 }
 
-bool Mounts(const pb::Mount& mount, const Item& item) {
-  if (item.copy.volume().has_slot())
-    return volumes::CleanPath(mount.target()) == item.copy.volume().slot().target();
-  const std::string source = NameOf(mount);
+bool Mounts(const model::Mount& mount, const Item& item) {
+  if (item.copy.volume().has_slot()) return mount.target() == item.copy.volume().slot().target();
+  const std::string source = mount.source();
   const std::size_t placeholder = source.find("{{");
   if (placeholder == std::string::npos) return source == item.name();
   return item.name().starts_with(source.substr(0, placeholder)) &&
@@ -396,7 +373,7 @@ bool ContainsRepository(const api::NodeVolume& volume, const api::BackupSettings
   const std::string& address = settings.repository().address();
   const std::string& folder = volume.name().starts_with('/') ? volume.name() : volume.path();
   return address.starts_with('/') && !folder.empty() &&
-         (volumes::CleanPath(address) + "/").starts_with(volumes::CleanPath(folder) + "/");
+         model::IsWithin(model::CleanPath(address), model::CleanPath(folder));
 }
 
 bool MatchesRequest(const Item& item, const api::BackupRequest& request) {

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 #include <vector>
+#include "model/service.h"
 #include "policy.h"
 #include "swarmd/v1/local_volumes.pb.h"
 
@@ -57,13 +58,12 @@ Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallT
 // Returns the items that are backed up, in groups that are saved at one instant.
 std::vector<Items> GroupsOf(const Items& items);
 // Returns whether `mount` refers to the item.
-bool Mounts(const pb::Mount& mount, const Item& item);
+bool Mounts(const model::Mount& mount, const Item& item);
 // Returns whether the repository is a folder of the managers, and is at or below the volume's path.
 // Symbolic links are not followed.
 bool ContainsRepository(const api::NodeVolume& volume, const api::BackupSettings& settings);
 bool MatchesRequest(const Item& item, const api::BackupRequest& request);
 cron::Zone ZoneOf(const api::BackupSettings& settings);
-std::string StackOf(const pb::Service& service);
 // Returns when the stack's newest release began, in milliseconds since 1970, or 0.
 std::int64_t LastReleaseMs(const Reader& store, const std::string& stack);
 bool IsReady(const Reader& store, const std::string& node_id);

@@ -7,7 +7,7 @@
 #include "registry/reference.h"
 #include "service/releases.h"
 #include "swarm/times.h"
-#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::backup {
 namespace {
@@ -92,9 +92,8 @@ Result<std::map<std::string, api::Image>> NeededImages(Job& job) {
     add(service->spec());
     add(service->previous_spec());
   }
-  SWARM_ASSIGN_OR_RETURN(
-      const auto all,
-      job.Call<api::ListImagesResponse>("/swarmd.v1.Images/ListImages", api::ListImagesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto all,
+                         job.Call(api::Images::kListImages, api::ListImagesRequest()));
   std::map<std::string, api::Image> needed;
   for (const std::string& name : named) {
     const auto wanted = registry::ParseReference(name);
@@ -160,7 +159,7 @@ Status RestoreImage(Job& job, const Repository& repository, const Backup& backup
   job.Begin("restoring image " + backup.name(), backup.file_bytes());
   api::LoadImagesRequest first;
   first.set_name(backup.name());
-  const auto stream = job.OpenStream("/swarmd.v1.Images/LoadImages", Payload::Of(std::move(first)));
+  const auto stream = job.OpenStream(api::Images::kLoadImages, std::move(first));
   SWARM_RETURN_IF_ERROR(repository.Read(backup, [&](std::string_view data) {
     api::LoadImagesRequest piece;
     piece.set_data(std::string(data));

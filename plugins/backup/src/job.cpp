@@ -116,13 +116,6 @@ Result<Payload> Job::CallWith(const std::string& method, Payload request, Channe
       [&](const auto& done) { used.Call(method, {}, std::move(request), done); }, kStepTimeout);
 }
 
-std::shared_ptr<ClientStream> Job::OpenStream(const std::string& method, Payload first,
-                                              Channel* channel) const {
-  auto stream = (channel != nullptr ? *channel : *shared_.own).Open(method, {});
-  stream->Send(std::move(first), [](bool) {});
-  return stream;
-}
-
 Status Job::Send(ClientStream& stream, Payload message) const {
   const auto start = [&](const auto& done) { stream.Send(std::move(message), done); };
   SWARM_ASSIGN_OR_RETURN(const bool sent, Await<Result<bool>>(start, kStepTimeout));

@@ -14,6 +14,7 @@
 #include "kit/caller.h"
 #include "repository.h"
 #include "swarm/component.h"
+#include "swarm/method.h"
 #include "swarm/rpc.h"
 
 namespace swarm::backup {
@@ -67,17 +68,22 @@ class Job {
   Status Record(const Items& items, AttemptsOf attempts, const Result<WallTime>& outcome) const;
   Status ChangeStatus(const Item& item, std::function<void(api::BackupStatus&)> change) const;
 
-  template <class Response, class Request>
-  Result<Response> Call(const std::string& method, Request request,
+  template <class Request, class Response>
+  Result<Response> Call(UnaryMethod<Request, Response> method, Request request,
                         Channel* channel = nullptr) const {
     SWARM_ASSIGN_OR_RETURN(const Payload answer,
-                           CallWith(method, Payload::Of(std::move(request)), channel));
+                           CallWith(method.path, Payload::Of(std::move(request)), channel));
     SWARM_ASSIGN_OR_RETURN(const auto response, answer.As<Response>());
     return *response;
   }
   // Opens a stream, and sends its first message. A null `channel` means this manager's own channel.
-  std::shared_ptr<ClientStream> OpenStream(const std::string& method, Payload first,
-                                           Channel* channel = nullptr) const;
+  template <class Method>
+  std::shared_ptr<ClientStream> OpenStream(Method method, Method::Request first,
+                                           Channel* channel = nullptr) const {
+    auto stream = (channel != nullptr ? *channel : *shared_.own).Open(method.path, {});
+    stream->Send(Payload::Of(std::move(first)), [](bool) {});
+    return stream;
+  }
   Status Send(ClientStream& stream, Payload message) const;
   // Returns the next message, or null after the last message.
   template <class Response>

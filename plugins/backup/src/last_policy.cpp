@@ -4,8 +4,7 @@
 
 #include "access/volume_owner.h"
 #include "coverage.h"
-#include "jobs/one_off.h"
-#include "service_data/labels.h"
+#include "model/service.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::backup {
@@ -13,34 +12,32 @@ namespace {
 
 api::LastBackupPolicy LabelsToKeep(const pb::Service& service) {
   api::LastBackupPolicy kept;
-  for (const auto& [key, value] : service.spec().annotations().labels()) {
-    if (key == "swarm.backup" || key == "swarm.backup.schedule" || key == "swarm.backup.keep" ||
-        (key == service_data::kPolicyLabel && value == service_data::kDisposable))
-      (*kept.mutable_labels())[key] = value;
-  }
+  const model::Service former = model::Of(service);
+  const auto keep = [&](const option::Declaration& label) {
+    if (const std::string* text = former.TextOf(label)) label.Set(kept.mutable_labels(), *text);
+  };
+  keep(option::kBackup);
+  keep(option::kBackupSchedule);
+  keep(option::kBackupKeep);
+  if (former.IsDisposable()) keep(option::kVolumes);
   return kept;
 }
 
 }  // namespace
 
 ServicePtr FormerUserIn(const Event& event) {
-  auto now = std::static_pointer_cast<const pb::Service>(event.object);
+  auto now = event.Shared<pb::Service>();
   if (event.change == Change::kRemove) return now;
-  auto before = std::static_pointer_cast<const pb::Service>(event.old_object);
-  const auto is_kept = [&now](const pb::Mount& mount) {
-    return std::ranges::any_of(
-        now->spec().task().container().mounts(),
-        [&mount](const pb::Mount& other) { return other.source() == mount.source(); });
+  auto before = event.OldShared<pb::Service>();
+  const auto is_kept = [&now](const model::Mount& mount) {
+    return std::ranges::contains(model::Of(*now).Mounts(), mount.source(), &model::Mount::source);
   };
-  return before && !std::ranges::all_of(before->spec().task().container().mounts(), is_kept)
-             ? before
-             : nullptr;
+  return before && !std::ranges::all_of(model::Of(*before).Mounts(), is_kept) ? before : nullptr;
 }
 
 bool ChangesLastPolicies(const Reader& store, const pb::Service& removed) {
-  const pb::ServiceSpec& spec = removed.spec();
-  return !spec.task().container().mounts().empty() && !jobs::IsOneOff(spec) &&
-         !IsScratch(spec.annotations().name()) &&
+  const model::Service former = model::Of(removed);
+  return former.HasMounts() && !former.IsOneOff() && !IsScratch(former.name()) &&
          (!LabelsToKeep(removed).labels().empty() || !kLastPolicies.Keys(store).empty());
 }
 
@@ -54,11 +51,11 @@ Status KeepLastPolicy(Transaction& tx, const pb::Service& removed) {
   for (const auto& record : copies) {
     Item item;
     if (!record->payload().UnpackTo(&item.copy)) continue;
-    const auto writes = [&item](const pb::Mount& mount) {
-      return !mount.readonly() && !item.copy.volume().has_slot() && Mounts(mount, item);
+    const auto writes = [&item](const model::Mount& mount) {
+      return mount.writable() && !item.copy.volume().has_slot() && Mounts(mount, item);
     };
-    if (std::ranges::none_of(removed.spec().task().container().mounts(), writes) ||
-        access::OwningStack(tx, item.name(), item.copy.stack()) != StackOf(removed))
+    if (std::ranges::none_of(model::Of(removed).Mounts(), writes) ||
+        access::OwningStack(tx, item.name(), item.copy.stack()) != model::StackOf(removed))
       continue;
     kept.set_volume(item.name());
     const std::string key = kit::DerivedId(item.name());

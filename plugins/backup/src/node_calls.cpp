@@ -1,10 +1,11 @@
 #include "node_calls.h"
 
-#include <sstream>
 #include "access/task_error.h"
 #include "base/crc32c.h"
 #include "base/strings.h"
 #include "kit/text.h"
+#include "swarmd/v1/task_streams.calls.h"
+#include "volumes/file_operation.h"
 
 namespace swarm::backup {
 
@@ -15,13 +16,14 @@ NodeRequest RequestAbout(const api::LocalVolume& copy, NodeRequest::Action actio
   request.set_action(action);
   request.mutable_volume()->set_name(copy.volume().name());
   request.set_snapshot_id(snapshot_id);
+  request.set_reads_report(true);
   return request;
 }
 
 std::shared_ptr<ClientStream> OpenAtNode(Job& job, const NodeRequest& request) {
   api::TaskStreamRequest first;
   *first.mutable_volume() = request;
-  return job.OpenStream("/swarmd.v1.NodeVolumes/Open", Payload::Of(std::move(first)));
+  return job.OpenStream(api::NodeVolumes::kOpen, std::move(first));
 }
 
 Status ReadOutput(Job& job, ClientStream& stream, const Sink& sink, Duration timeout,
@@ -62,20 +64,25 @@ std::optional<api::FolderProbe> ProbeFolder(Job& job, const api::LocalVolume& fo
   return (*answer)->volume().volumes(0).probe();
 }
 
+void TakeSummary(const api::VolumeReport::Summary& summary, Backup* out) {
+  out->set_checksum(summary.checksum());
+  out->set_file_bytes(summary.file_bytes());
+  out->set_disk_bytes(summary.disk_bytes());
+}
+
 Status Checksum(Job& job, const api::LocalVolume& copy, const std::string& snapshot_id,
                 Backup* out) {
-  std::string line;
+  constexpr std::size_t kLongestReport = 100;
+  std::string output;
   const auto stream = OpenAtNode(job, RequestAbout(copy, NodeRequest::CHECKSUM, snapshot_id));
-  SWARM_RETURN_IF_ERROR(ReadOutput(job, *stream, [&line](std::string_view data) {
-    line = line.append(data).substr(0, 100);
+  SWARM_RETURN_IF_ERROR(ReadOutput(job, *stream, [&output](std::string_view data) {
+    output = output.append(data).substr(0, kLongestReport);
     return Status::Ok();
   }));
-  std::uint64_t file_bytes = 0;
-  std::uint64_t disk_bytes = 0;
-  if (!(std::istringstream(line) >> *out->mutable_checksum() >> file_bytes >> disk_bytes))
+  const auto report = volumes::ReportIn(NodeRequest::CHECKSUM, output);
+  if (!report || report->volumes_size() != 1)
     return {Code::kDataLoss, "the node has sent no checksum"};
-  out->set_file_bytes(file_bytes);
-  out->set_disk_bytes(disk_bytes);
+  TakeSummary(report->volumes(0), out);
   return Status::Ok();
 }
 
@@ -98,7 +105,7 @@ Status RunInTask(Job& job, const pb::Service& service, const std::string& node_i
   for (const std::string& word : {std::string("sh"), std::string("-c"),
                                   "(set -o pipefail) 2>/dev/null && set -o pipefail; " + command})
     first.mutable_exec()->add_command(word);
-  const auto stream = job.OpenStream("/swarmd.v1.TaskStreams/Exec", Payload::Of(std::move(first)));
+  const auto stream = job.OpenStream(api::TaskStreams::kExec, std::move(first));
   const SteadyTime end = job.shared().component.SteadyNow() + timeout;
   const Sink until_end = [&](std::string_view data) {
     return job.shared().component.SteadyNow() < end

@@ -18,7 +18,8 @@ Status ReadOutput(Job& job, ClientStream& stream, const Sink& sink,
                   Duration timeout = std::chrono::hours(2), const Task* task = nullptr);
 // Returns nullopt if the node does not answer soon.
 std::optional<api::FolderProbe> ProbeFolder(Job& job, const api::LocalVolume& folder);
-// Sets the checksum and the sizes of `out`.
+// These two set the checksum and the sizes of `out`.
+void TakeSummary(const api::VolumeReport::Summary& summary, Backup* out);
 Status Checksum(Job& job, const api::LocalVolume& copy, const std::string& snapshot_id,
                 Backup* out);
 // Runs a command with the shell of the service's task on that node.

@@ -1,52 +1,48 @@
 #include "policy.h"
 
-#include <algorithm>
-#include "automation/labels.h"
-#include "volumes/max_pause.h"
-#include "volumes/task_mounts.h"
+#include "model/option_check.h"
 
 namespace swarm::backup {
 namespace {
 
 template <class Value>
-std::optional<Value> ParsedLabel(automation::Labels& labels, std::string_view name) {
-  const auto text = labels.Text(name);
+std::optional<Value> ParsedLabel(const model::Service& service,
+                                 const option::Option<std::string_view>& label,
+                                 model::OptionCheck& check) {
+  const auto text = service.Get(label);
   if (!text) return std::nullopt;
-  const Result<Value> value = Value::Parse(*text);
+  const Result<Value> value = Value::Parse(std::string(*text));
   if (value.ok()) return *value;
-  labels.Refuse(name, value.status().message());
+  check.Refuse(label, value.status().message());
   return std::nullopt;
 }
 
 }  // namespace
 
 Policy PolicyOf(const pb::ServiceSpec& spec) {
-  automation::Labels labels(spec, kPrefix);
+  const model::Service service = model::Of(spec);
+  model::OptionCheck check(service, "backup");
   Policy policy;
-  policy.enabled = labels.Flag("");
-  if (ParsedLabel<cron::Expression>(labels, "schedule"))
-    policy.schedule = labels.Text("schedule").value_or("");
-  policy.keep = ParsedLabel<Retention>(labels, "keep");
-  policy.dump = labels.Text("dump").value_or("");
-  if (const auto path = labels.Text("dump-path")) {
-    const auto is_there = [&path](const pb::Mount& mount) {
-      return volumes::CleanPath(mount.target()) == volumes::CleanPath(*path);
-    };
+  policy.enabled = service.Get(option::kBackup);
+  if (ParsedLabel<cron::Expression>(service, option::kBackupSchedule, check))
+    policy.schedule = service.Value(option::kBackupSchedule);
+  policy.keep = ParsedLabel<Retention>(service, option::kBackupKeep, check);
+  policy.dump = service.Value(option::kBackupDump);
+  if (const auto path = service.Get(option::kBackupDumpPath)) {
     if (policy.dump.empty()) {
-      labels.Refuse("dump-path", "it has no effect without swarm.backup.dump");
-    } else if (std::ranges::none_of(spec.task().container().mounts(), is_there)) {
-      labels.Refuse("dump-path",
-                    "name the path in the container at which the service mounts the dumped volume");
+      check.Refuse(option::kBackupDumpPath, "it has no effect without swarm.backup.dump");
+    } else if (const auto mount = service.MountAt(*path)) {
+      policy.dump_path = mount->target();
     } else {
-      policy.dump_path = volumes::CleanPath(*path);
+      check.Refuse(option::kBackupDumpPath,
+                   "name the path in the container at which the service mounts the dumped volume");
     }
   }
-  policy.check = labels.Text("check").value_or("");
-  policy.check_timeout =
-      labels.Time("check-timeout", std::chrono::hours(1)).value_or(std::chrono::minutes(2));
-  if (labels.Time("max-pause", volumes::kLongestPause) == Duration::zero())
-    labels.Refuse("max-pause", "use more than 0, or swarm.backup.dump");
-  policy.error = labels.Finish();
+  policy.check = service.Value(option::kBackupCheck);
+  policy.check_timeout = service.Value(option::kBackupCheckTimeout);
+  if (service.Get(option::kBackupMaxPause) == Duration::zero())
+    check.Refuse(option::kBackupMaxPause, "use more than 0, or swarm.backup.dump");
+  policy.error = check.Finish();
   return policy;
 }
 

@@ -8,8 +8,6 @@
 
 namespace swarm::backup {
 
-inline constexpr const char* kPrefix = "swarm.backup";
-
 struct Policy {
   std::optional<bool> enabled;
   std::string schedule;

@@ -6,18 +6,19 @@
 // from restic.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 namespace swarm::backup {
 
 inline constexpr char kBlockRequest = '?';
 
-// With this exit code, a line of the program's standard error begins with kProgramError. Any other
-// code is restic's.
-inline constexpr int kProgramHasFailed = 70;
+// The program's own exit codes. Any other code is restic's.
+enum class Failure : std::uint8_t {
+  kOther = 70,  // a line of its standard error begins with kProgramError, and says more
+  kNoFuse,
+  kFileIsGone,  // a file has changed before it was read
+};
 inline constexpr std::string_view kProgramError = "swarm-backup: ";
-// swarmd recognizes these two errors, because it can remedy them. Other errors are free text.
-inline constexpr std::string_view kNoFuse = "FUSE is not available";
-inline constexpr std::string_view kFileIsGone = "a file has changed before it was read";
 
 }  // namespace swarm::backup

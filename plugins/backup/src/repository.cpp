@@ -131,7 +131,8 @@ Result<Backup> Repository::Save(Backup backup, const Source& content) const {
 
 Result<Backup> Repository::SaveFiles(Backup backup, const Backup* parent,
                                      const RemoteFiles& files) const {
-  if (restic_.program.empty()) return Status(Code::kUnimplemented, kLacksProgram);
+  if (restic_.program.empty())
+    return Status(Code::kFailedPrecondition, kLacksProgram, Cause::kNeedsArchive);
   backup.set_by_file(true);
   const bool is_draft = backup.kind() == Backup::DRAFT;
   // Mount outside of the cache folder, because restic skips everything in its cache.

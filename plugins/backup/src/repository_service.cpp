@@ -12,6 +12,7 @@
 #include "restore_volumes.h"
 #include "save.h"
 #include "swarm/times.h"
+#include "swarmd/v1/backup_repository.calls.h"
 #include "verify.h"
 
 namespace swarm::backup {
@@ -52,15 +53,15 @@ RepositoryService::RepositoryService(ComponentContext& context, std::shared_ptr<
               ProgramPath(context.host())},
       schedule_(context, {.name = "backup"},
                 [this](const std::string&, auto done) { done(StartWhatIsDue()); }),
-      methods_(context, context.host().router(), "swarmd.v1.BackupRepository") {}
+      methods_(context, context.host().router()) {}
 
 RepositoryService::~RepositoryService() {
   shared_.stopping = true;
   for (const Running& running : running_) running.thread->Stop();
 }
 
-template <class Request>
-void RepositoryService::Serve(const std::string& method, Needs needs,
+template <class Request, class Response>
+void RepositoryService::Serve(ServerStreamMethod<Request, Response> method, Needs needs,
                               Status (*work)(Job&, const Request&)) {
   const auto serve = [this, needs, work](const ServerStreamPtr& client,
                                          const std::shared_ptr<const Request>& request) {
@@ -68,29 +69,28 @@ void RepositoryService::Serve(const std::string& method, Needs needs,
     if constexpr (std::is_same_v<Request, api::BackupRequest>) stack = request->stack();
     StartJob(client, needs, [work, request](Job& job) { return work(job, *request); }, stack);
   };
-  methods_.Add(method, MakeServerStreamHandler<Request>(context_.Bind(serve)));
+  methods_.Add(method, context_.Bind(serve));
 }
 
 void RepositoryService::Begin(const ViewPtr& /*view*/) {
-  Serve("EnableBackups", Needs::kWriting, EnableBackups);
-  Serve("DisableBackups", Needs::kWriting, DisableBackups);
-  Serve("ResumeBackups", Needs::kWriting, ResumeBackups);
-  Serve("UnlockRepository", Needs::kWriting, UnlockRepository);
-  Serve("RunBackup", Needs::kWriting, RunBackup);
-  Serve("VerifyBackup", Needs::kWriting, VerifyBackup);
-  Serve("RestoreFromBackup", Needs::kReading, RestoreFromBackup);
-  Serve("ExportBackup", Needs::kReading, ExportBackup);
-  Serve("RestoreStack", Needs::kReading, RestoreStack);
-  Serve("ForgetBackups", Needs::kWriting, ForgetBackups);
-  Serve("ListBackups", Needs::kNoLock, ListBackups);
-  Serve("GetBackupKey", Needs::kNoLock, GetBackupKey);
-  methods_.Add("CancelBackupJobs",
-               MakeServerStreamHandler<api::BackupRequest>(
-                   context_.Bind([this](const ServerStreamPtr& client,
-                                        const std::shared_ptr<const api::BackupRequest>& request) {
-                     CancelJobs(client, request->stack());
-                   })));
-  methods_.Add("GetCoverage", this, &RepositoryService::GetCoverage);
+  Serve(api::BackupRepository::kEnableBackups, Needs::kWriting, EnableBackups);
+  Serve(api::BackupRepository::kDisableBackups, Needs::kWriting, DisableBackups);
+  Serve(api::BackupRepository::kResumeBackups, Needs::kWriting, ResumeBackups);
+  Serve(api::BackupRepository::kUnlockRepository, Needs::kWriting, UnlockRepository);
+  Serve(api::BackupRepository::kRunBackup, Needs::kWriting, RunBackup);
+  Serve(api::BackupRepository::kVerifyBackup, Needs::kWriting, VerifyBackup);
+  Serve(api::BackupRepository::kRestoreFromBackup, Needs::kReading, RestoreFromBackup);
+  Serve(api::BackupRepository::kExportBackup, Needs::kReading, ExportBackup);
+  Serve(api::BackupRepository::kRestoreStack, Needs::kReading, RestoreStack);
+  Serve(api::BackupRepository::kForgetBackups, Needs::kWriting, ForgetBackups);
+  Serve(api::BackupRepository::kListBackups, Needs::kNoLock, ListBackups);
+  Serve(api::BackupRepository::kGetBackupKey, Needs::kNoLock, GetBackupKey);
+  methods_.Add(api::BackupRepository::kCancelBackupJobs,
+               context_.Bind([this](const ServerStreamPtr& client,
+                                    const std::shared_ptr<const api::BackupRequest>& request) {
+                 CancelJobs(client, request->stack());
+               }));
+  methods_.Add(api::BackupRepository::kGetCoverage, this, &RepositoryService::GetCoverage);
   schedule_.Enqueue(kOnlyKey);
 }
 

@@ -6,6 +6,7 @@
 #include "job.h"
 #include "kit/reconciler.h"
 #include "kit/served_methods.h"
+#include "swarm/method.h"
 
 namespace swarm::backup {
 
@@ -27,8 +28,9 @@ class RepositoryService final : public ComponentLogic {
     std::string stack;  // the stack that the job's request names
   };
 
-  template <class Request>
-  void Serve(const std::string& method, Needs needs, Status (*work)(Job&, const Request&));
+  template <class Request, class Response>
+  void Serve(ServerStreamMethod<Request, Response> method, Needs needs,
+             Status (*work)(Job&, const Request&));
   void StartJob(const ServerStreamPtr& client, Needs needs, std::function<Status(Job&)> work,
                 const std::string& stack = "");
   void CancelJobs(const ServerStreamPtr& client, const std::string& stack);

@@ -63,8 +63,7 @@ Status ProgramError(const std::string& error_output) {
   const std::size_t start = std::min(error_output.rfind(kProgramError), error_output.size());
   const std::string line = base::Split(error_output.substr(start), '\n').front();
   const std::string text = line.substr(std::min(line.size(), kProgramError.size()));
-  if (text == kNoFuse) return {Code::kUnimplemented, text + " on the leader"};
-  return {text == kFileIsGone ? Code::kAborted : Code::kUnknown, kit::PrintableLine(text, 600)};
+  return {Code::kUnknown, kit::PrintableLine(text, 600)};
 }
 
 class ResticProcess {
@@ -75,7 +74,7 @@ class ResticProcess {
   ResticProcess& operator=(const ResticProcess&) = delete;
   ~ResticProcess() {
     control_.Reset();
-    if (pid_ > 0) Reap(std::chrono::seconds(3));
+    if (process_) Reap(std::chrono::seconds(3));
   }
 
   Status Run() {
@@ -101,7 +100,13 @@ class ResticProcess {
     }
     if (WIFSIGNALED(status))
       return {Code::kUnknown, "restic was killed, perhaps for lack of memory"};
-    if (WEXITSTATUS(status) == kProgramHasFailed) return ProgramError(LastErrors());
+    const auto failure = static_cast<Failure>(WEXITSTATUS(status));
+    if (failure == Failure::kNoFuse)
+      return {Code::kFailedPrecondition, "FUSE is not available on the leader",
+              Cause::kNeedsArchive};
+    if (failure == Failure::kFileIsGone)
+      return {Code::kAborted, "a file has changed before it was read"};
+    if (failure == Failure::kOther) return ProgramError(LastErrors());
     return ResticError(restic_.access, LastErrors());
   }
 
@@ -162,11 +167,8 @@ class ResticProcess {
     std::error_code reported_by_restic;
     std::filesystem::create_directory(restic_.cache_folder, reported_by_restic);
     const auto connect = [](base::Fd& reader, base::Fd& writer) {
-      int ends[2];
-      if (pipe2(ends, O_CLOEXEC) != 0) return false;
-      reader.Reset(ends[0]);
-      writer.Reset(ends[1]);
-      fcntl(ends[0], F_SETPIPE_SZ, 1 << 20);
+      if (!base::MakePipe(reader, writer)) return false;
+      fcntl(reader.get(), F_SETPIPE_SZ, 1 << 20);
       return true;
     };
     base::Fd its_input;
@@ -175,15 +177,15 @@ class ResticProcess {
     if (errors_ && connect(its_input, input_) && connect(output_, its_output) &&
         connect(its_control, control_)) {
       fcntl(input_.get(), F_SETFL, O_NONBLOCK);
-      pid_ = base::Spawn({.command = CommandLine(),
-                          .environment = Variables(),
-                          .descriptors = {its_input.get(), its_output.get(), errors_.get(),
-                                          its_control.get(), input_.get()},
-                          .own_process_group = true});
+      process_ = base::Spawn({.command = CommandLine(),
+                              .environment = Variables(),
+                              .descriptors = {its_input.get(), its_output.get(), errors_.get(),
+                                              its_control.get(), input_.get()},
+                              .own_process_group = true});
       // restic can take gigabytes, and must not make the kernel kill the database that it saves.
-      base::UnprotectFromOomKiller(pid_);
+      base::UnprotectFromOomKiller(process_.pid());
     }
-    return pid_ > 0 ? Status()
+    return process_ ? Status()
                     : Status(Code::kResourceExhausted,
                              std::string("cannot run restic: ") + std::strerror(errno));
   }
@@ -238,14 +240,14 @@ class ResticProcess {
   }
 
   int Reap(std::chrono::milliseconds timeout) {
-    const int status = base::WaitForChild(pid_, timeout).value_or(SIGKILL);
-    kill(-std::exchange(pid_, 0), SIGKILL);
-    return status;
+    process_.AwaitEnd(timeout);
+    process_.Signal(SIGKILL);
+    return process_.Wait();
   }
 
   const Restic& restic_;
   const ResticCommand& command_;
-  pid_t pid_ = 0;
+  base::ChildProcess process_;
   base::Fd input_;
   base::Fd output_;
   base::Fd control_;

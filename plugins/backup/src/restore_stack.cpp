@@ -8,6 +8,7 @@
 #include "base/shell_word.h"
 #include "images.h"
 #include "kit/text.h"
+#include "model/service.h"
 #include "node_calls.h"
 #include "recovery.h"
 #include "restore_volumes.h"
@@ -16,10 +17,12 @@
 #include "service/image_pins.h"
 #include "service/release_records.h"
 #include "slot_volumes.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmd/v1/images.calls.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmd/v1/releases.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "swarmkit/v1/snapshot.pb.h"
 #include "volumes/stored_copies.h"
-#include "volumes/task_mounts.h"
 
 namespace swarm::backup {
 namespace {
@@ -73,7 +76,9 @@ std::vector<api::LocalVolume> SavedCopies(const SavedStack& saved) {
 // Returns the host folder that has the copy's files, or "" for a plain volume.
 std::string FolderOf(const api::LocalVolume& copy) {
   const std::string& name = copy.volume().name();
-  return name.starts_with('/') ? name : volumes::BoundFolder(copy.volume());
+  return name.starts_with('/')
+             ? name
+             : model::BoundFolder(copy.volume().driver(), copy.volume().options());
 }
 
 std::optional<api::FolderProbe> ProbeFolderOf(Job& job, api::LocalVolume copy) {
@@ -118,9 +123,8 @@ Status CreateWithOptions(Job& job, const std::vector<api::LocalVolume>& saved,
   *request.mutable_options() = former->volume().options();
   *request.mutable_labels() = former->volume().labels();
   const auto channel = access::ChannelAs(job.shared().own, job.caller());
-  SWARM_ASSIGN_OR_RETURN(
-      *target, job.Call<api::LocalVolume>("/swarmd.v1.LocalVolumes/CreateLocalVolume", request,
-                                          channel.get()));
+  SWARM_ASSIGN_OR_RETURN(*target,
+                         job.Call(api::LocalVolumes::kCreateLocalVolume, request, channel.get()));
   return Status::Ok();
 }
 
@@ -242,8 +246,7 @@ class StackBuilder {
       }
     }
     SWARM_ASSIGN_OR_RETURN(const auto response,
-                           job_.Call<api::ApplyReleaseResponse>("/swarmd.v1.Releases/ApplyRelease",
-                                                                request, channel_.get()));
+                           job_.Call(api::Releases::kApplyRelease, request, channel_.get()));
     if (!response.stale()) return Status::Ok();
     return {Code::kAborted, "stack " + stack + " has changed meanwhile\nhint: repeat the command"};
   }
@@ -262,7 +265,8 @@ class StackBuilder {
   // Replaces `id` by the ID of the cluster's object with the same name. Creates that object if
   // necessary.
   template <class Request, class Response, class Object>
-  Status Provide(const google::protobuf::RepeatedPtrField<Object>& table, std::string* id) {
+  Status Provide(UnaryMethod<Request, Response> create,
+                 const google::protobuf::RepeatedPtrField<Object>& table, std::string* id) {
     const auto saved = std::ranges::find(table, *id, &Object::id);
     if (saved == table.end() || job_.Read()->Get<Object>(*id)) return Status::Ok();
     const auto find = [&] { return job_.Read()->Find<Object>(By::Name(NameOf(*saved))).value(); };
@@ -270,10 +274,9 @@ class StackBuilder {
       Request request;
       *request.mutable_spec() = saved->spec();
       const std::string& kind = Object::descriptor()->name();
-      SWARM_RETURN_IF_ERROR(
-          job_.Call<Response>("/docker.swarmkit.v1.Control/Create" + kind, request, channel_.get())
-              .status()
-              .WithContext(base::ToLower(kind) + " " + NameOf(*saved)));
+      SWARM_RETURN_IF_ERROR(job_.Call(create, request, channel_.get())
+                                .status()
+                                .WithContext(base::ToLower(kind) + " " + NameOf(*saved)));
     }
     const auto present = find();
     if (present.empty()) return {Code::kAborted, NameOf(*saved) + " was removed meanwhile"};
@@ -289,17 +292,17 @@ class StackBuilder {
   Status ProvideObjects(pb::TaskSpec* task) {
     const pb::StoreSnapshot& objects = saved_.objects;
     for (pb::NetworkAttachmentConfig& network : *task->mutable_networks()) {
-      SWARM_RETURN_IF_ERROR((Provide<pb::CreateNetworkRequest, pb::CreateNetworkResponse>(
-          objects.networks(), network.mutable_target())));
+      SWARM_RETURN_IF_ERROR(
+          Provide(pb::Control::kCreateNetwork, objects.networks(), network.mutable_target()));
     }
     if (!task->has_container()) return Status::Ok();
     for (pb::SecretReference& secret : *task->mutable_container()->mutable_secrets()) {
-      SWARM_RETURN_IF_ERROR((Provide<pb::CreateSecretRequest, pb::CreateSecretResponse>(
-          objects.secrets(), secret.mutable_secret_id())));
+      SWARM_RETURN_IF_ERROR(
+          Provide(pb::Control::kCreateSecret, objects.secrets(), secret.mutable_secret_id()));
     }
     for (pb::ConfigReference& config : *task->mutable_container()->mutable_configs()) {
-      SWARM_RETURN_IF_ERROR((Provide<pb::CreateConfigRequest, pb::CreateConfigResponse>(
-          objects.configs(), config.mutable_config_id())));
+      SWARM_RETURN_IF_ERROR(
+          Provide(pb::Control::kCreateConfig, objects.configs(), config.mutable_config_id()));
     }
     return Status::Ok();
   }
@@ -321,8 +324,7 @@ class StackBuilder {
     const std::string image = rollout::FamiliarImage(spec->task().container().image());
     const std::string digest = SavedDigestOf(service);
     SWARM_ASSIGN_OR_RETURN(const auto present,
-                           job_.Call<api::ListImagesResponse>("/swarmd.v1.Images/ListImages",
-                                                              api::ListImagesRequest()));
+                           job_.Call(api::Images::kListImages, api::ListImagesRequest()));
     std::string tagged = rollout::DigestsOfTags(present).by_tag[image];
     // An image is available only if a ready node has it. `present` also lists the images that only
     // lost nodes had.
@@ -375,8 +377,7 @@ Status AwaitServices(Job& job, const std::string& stack, SteadyTime deadline) {
   request.set_stack(stack);
   std::string failure;
   while (job.shared().component.SteadyNow() < deadline) {
-    SWARM_ASSIGN_OR_RETURN(const auto progress, job.Call<api::RolloutProgress>(
-                                                    "/swarmd.v1.Releases/WatchRelease", request));
+    SWARM_ASSIGN_OR_RETURN(const auto progress, job.Call(api::Releases::kWatchRelease, request));
     for (const api::RolloutEvent& event : progress.events()) {
       if (event.kind() == api::RolloutEvent::FAILURE) failure = event.text();
     }

@@ -6,9 +6,10 @@
 
 #include "base/shell_word.h"
 #include "base/strings.h"
-#include "jobs/scheduled.h"
 #include "kit/text.h"
+#include "model/service.h"
 #include "slot_volumes.h"
+#include "swarmd/v1/local_volumes.calls.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
 #include "volumes/writers.h"
@@ -156,8 +157,8 @@ Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<
   }
   const auto channel =
       as_caller ? access::ChannelAs(job.shared().own, job.caller()) : job.shared().own;
-  const auto stream = job.OpenStream("/swarmd.v1.LocalVolumes/RestoreLocalVolumes",
-                                     Payload::Of(std::move(first)), channel.get());
+  const auto stream =
+      job.OpenStream(api::LocalVolumes::kRestoreLocalVolumes, std::move(first), channel.get());
   SWARM_RETURN_IF_ERROR(job.Next<api::VolumeTransfer>(*stream).status());
   const Sink send = [&](std::string_view data) {
     api::ImportLocalVolumeRequest piece;
@@ -211,9 +212,9 @@ std::vector<std::string> MigrationWarnings(const Reader& store,
   std::vector<std::string> warnings;
   const auto services = store.Find<pb::Service>(By::All()).value();
   for (const ServicePtr& service : services) {
-    if (!jobs::RunsOnce(service->spec()) || StackOf(*service).empty()) continue;
+    if (!model::Of(*service).RunsOnce() || model::StackOf(*service).empty()) continue;
     const auto undone = std::ranges::find_if(all, [&service](const Restoration& one) {
-      return one.target.stack() == StackOf(*service) &&
+      return one.target.stack() == model::StackOf(*service) &&
              ToWallTime(service->job_status().last_execution()) > InstantOf(one.backup);
     });
     if (undone == all.end()) continue;

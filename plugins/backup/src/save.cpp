@@ -10,6 +10,8 @@
 #include "node_calls.h"
 #include "save_volumes.h"
 #include "swarm/times.h"
+#include "swarmd/v1/backup.calls.h"
+#include "swarmd/v1/local_volumes.calls.h"
 #include "verify.h"
 
 namespace swarm::backup {
@@ -44,8 +46,7 @@ Result<WallTime> SaveDump(Job& job, const Repository& repository, const Items& g
 }
 
 Status WriteState(Job& job, const Sink& sink) {
-  const auto stream =
-      job.OpenStream("/swarmd.v1.Backups/CreateBackup", Payload::Of(api::CreateBackupRequest()));
+  const auto stream = job.OpenStream(api::Backups::kCreateBackup, {});
   for (;;) {
     SWARM_ASSIGN_OR_RETURN(const auto piece, job.Next<api::BackupPiece>(*stream));
     if (!piece) return {Code::kDataLoss, "the copy of the store is incomplete"};
@@ -135,8 +136,7 @@ Status SaveGroups(Job& job, const api::BackupSettings& settings, const std::vect
 Status RefreshVolumes(Job& job, const api::BackupSettings& settings) {
   api::ListLocalVolumesRequest list;
   list.set_refresh(true);
-  SWARM_RETURN_IF_ERROR(
-      job.Finish(*job.OpenStream("/swarmd.v1.LocalVolumes/ListLocalVolumes", Payload::Of(list))));
+  SWARM_RETURN_IF_ERROR(job.Finish(*job.OpenStream(api::LocalVolumes::kListLocalVolumes, list)));
   for (const Item& item : CoverageOf(*job.Read(), settings, job.Now())) {
     if (!item.name().starts_with('/') || item.copy.node_id().empty() ||
         (item.copy.volume().has_probe() && !item.status.is_file()))

@@ -6,12 +6,13 @@
 #include "save_volumes.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
-#include <sstream>
 
 #include "base/shell_word.h"
+#include "model/service.h"
 #include "node_calls.h"
-#include "volumes/max_pause.h"
+#include "volumes/file_operation.h"
 
 namespace swarm::backup {
 namespace {
@@ -25,9 +26,7 @@ constexpr int kMaxAttempts = 3;
 struct NodeSnapshot {
   std::string id;
   std::shared_ptr<ClientStream> call;
-  std::uint32_t pause_ms = 0;
-  History indexes{};  // for each volume, the node's answer to NodeRequest::INDEX
-  std::size_t longest_path = 0;
+  api::VolumeReport report;
 };
 
 Status WithSnapshotHint(const Status& error) {
@@ -44,34 +43,18 @@ Status WithSnapshotHint(const Status& error) {
 
 Result<NodeSnapshot> TakeSnapshot(Job& job, NodeRequest request) {
   request.set_snapshot_id(job.NewId());
-  NodeSnapshot snapshot{request.snapshot_id(), OpenAtNode(job, request)};
-  std::string line;
-  while (!line.ends_with('\n')) {
-    const auto response = job.Next<api::TaskStreamResponse>(*snapshot.call);
+  const auto call = OpenAtNode(job, request);
+  std::optional<api::VolumeReport> report;
+  for (std::string output; !report; report = volumes::ReportIn(request.action(), output)) {
+    const auto response = job.Next<api::TaskStreamResponse>(*call);
     if (!response.ok()) return WithSnapshotHint(response.status());
-    if (!*response || line.size() > 1'000'000)
+    if (!*response || output.size() > 1'000'000)
       return Status(Code::kAborted, "the snapshot has ended");
-    line += (*response)->data();
+    output += (*response)->data();
   }
-  std::istringstream fields(line);
-  std::int64_t changed_since = 0;
-  fields >> snapshot.pause_ms;
-  if (request.action() == NodeRequest::INDEX) fields >> changed_since;
-  while (std::ssize(snapshot.indexes) < request.changed_since_size()) {
-    Backup& index = snapshot.indexes.emplace_back();
-    std::uint64_t file_bytes = 0;
-    std::uint64_t disk_bytes = 0;
-    std::uint64_t staged_bytes = 0;
-    std::size_t longest_path = 0;
-    fields >> *index.mutable_checksum() >> file_bytes >> disk_bytes >> staged_bytes >> longest_path;
-    index.set_file_bytes(file_bytes);
-    index.set_disk_bytes(disk_bytes);
-    index.set_staged_bytes(staged_bytes);
-    index.set_changed_since(changed_since);
-    snapshot.longest_path = std::max(snapshot.longest_path, longest_path);
-  }
-  if (!fields) return Status(Code::kDataLoss, "the node's report of its snapshot cannot be read");
-  return snapshot;
+  if (report->volumes_size() != request.changed_since_size())
+    return Status(Code::kDataLoss, "the node's report of its snapshot cannot be read");
+  return NodeSnapshot{request.snapshot_id(), call, *std::move(report)};
 }
 
 class VolumeSaver {
@@ -94,7 +77,7 @@ class VolumeSaver {
       Result<History> saved = drafts ? Save(Form::kDraft) : History();
       if (saved.ok()) saved = Save(form);
       const Status& error = saved.status();
-      if (error.code() == Code::kUnimplemented && form == Form::kFiles) {
+      if (error.cause() == Cause::kNeedsArchive && form == Form::kFiles) {
         job_.Warn(group_.front().Describe() + " is copied and sent in full: " + error.message());
         form = Form::kArchive;
         continue;
@@ -130,9 +113,9 @@ class VolumeSaver {
       if (form != Form::kArchive)
         request.add_changed_since(parent != nullptr ? parent->changed_since() : 0);
       for (const auto& [name, service] : item.writers)
-        limits.insert(volumes::MaxPauseOf(service->spec().annotations()));
+        limits.insert(model::Of(*service).max_pause());
     }
-    const auto limit = limits.empty() ? volumes::MaxPauseOf({}) : *limits.begin();
+    const auto limit = limits.empty() ? model::Of(pb::ServiceSpec()).max_pause() : *limits.begin();
     if (form != Form::kDraft) request.set_max_pause_ms(static_cast<std::uint32_t>(limit.count()));
     return request;
   }
@@ -141,16 +124,25 @@ class VolumeSaver {
     job_.Begin((form == Form::kDraft ? "listing " : "copying ") + group_.front().Describe(), 0,
                &group_.front().copy.stack());
     SWARM_ASSIGN_OR_RETURN(const NodeSnapshot snapshot, TakeSnapshot(job_, RequestFor(form)));
-    if (snapshot.longest_path > kLongestPath)
-      return Status(Code::kUnimplemented, "it has a path that is too long for restic");
+    const api::VolumeReport& report = snapshot.report;
+    for (const auto& volume : report.volumes()) {
+      if (volume.longest_path() <= kLongestPath) continue;
+      return Status(Code::kFailedPrecondition, "it has a path that is too long for restic",
+                    Cause::kNeedsArchive);
+    }
     const std::int64_t instant = job_.NewBackup(Backup::VOLUME, "").instant_ms();
     History saved;
     for (const Item& item : group_) {
       Backup backup = job_.NewBackup(Backup::VOLUME, item);
       backup.set_instant_ms(instant);
       backup.set_parts(static_cast<std::uint32_t>(group_.size()));
-      backup.set_pause_ms(snapshot.pause_ms);
-      if (form != Form::kArchive) backup.MergeFrom(snapshot.indexes[saved.size()]);
+      backup.set_pause_ms(report.pause_ms());
+      if (form != Form::kArchive) {
+        const auto& summary = report.volumes(static_cast<int>(saved.size()));
+        TakeSummary(summary, &backup);
+        backup.set_staged_bytes(summary.staged_bytes());
+        backup.set_changed_since(report.changed_since());
+      }
       // Move the volume's name to `draft_of`, so that a user who searches for that name with restic
       // finds no draft.
       if (form == Form::kDraft) {
@@ -260,7 +252,7 @@ Status ChecksumByFile(Job& job, const api::LocalVolume& copy, Backup* out) {
   NodeRequest request = RequestAbout(copy, NodeRequest::INDEX);
   request.add_changed_since(0);
   SWARM_ASSIGN_OR_RETURN(const NodeSnapshot snapshot, TakeSnapshot(job, std::move(request)));
-  *out = snapshot.indexes.front();
+  TakeSummary(snapshot.report.volumes(0), out);
   return Status::Ok();
 }
 

@@ -2,15 +2,15 @@
 
 #include <algorithm>
 #include "kit/text.h"
+#include "model/service.h"
 #include "node_calls.h"
 #include "recovery.h"
 #include "save.h"
 #include "save_volumes.h"
-#include "service_data/labels.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
-#include "volumes/ties.h"
 
 namespace swarm::backup {
 namespace {
@@ -42,9 +42,7 @@ Status RemoveScratchServices(Job& job) {
   for (const ServicePtr& service : ScratchServices(*job.Read())) {
     pb::RemoveServiceRequest request;
     request.set_service_id(service->id());
-    SWARM_RETURN_IF_ERROR(
-        job.Call<pb::RemoveServiceResponse>("/docker.swarmkit.v1.Control/RemoveService", request)
-            .status());
+    SWARM_RETURN_IF_ERROR(job.Call(pb::Control::kRemoveService, request).status());
   }
   return Status::Ok();
 }
@@ -54,9 +52,7 @@ Status RunCheck(Job& job, pb::ServiceSpec spec, const std::string& node_id, cons
   spec.mutable_annotations()->set_name(std::string(kScratchPrefix) + job.NewId());
   spec.mutable_task()->mutable_placement()->add_constraints("node.id==" + node_id);
   *request.mutable_spec() = std::move(spec);
-  SWARM_ASSIGN_OR_RETURN(
-      const auto created,
-      job.Call<pb::CreateServiceResponse>("/docker.swarmkit.v1.Control/CreateService", request));
+  SWARM_ASSIGN_OR_RETURN(const auto created, job.Call(pb::Control::kCreateService, request));
   // Retry until the timeout, because a database refuses clients until it has replayed its log.
   for (const SteadyTime end = job.shared().component.SteadyNow() + policy.check_timeout;;) {
     SWARM_RETURN_IF_ERROR(job.Sleep(std::chrono::seconds(1)));
@@ -150,12 +146,11 @@ pb::ServiceSpec CheckSpecOf(const pb::ServiceSpec& service, const Items& group,
   pb::ContainerSpec& container = *spec.mutable_task()->mutable_container() =
       service.task().container();
   auto& labels = *spec.mutable_annotations()->mutable_labels();
-  for (const auto* given : {&container.labels(), &service.annotations().labels()}) {
-    if (given->contains("swarm.executor")) labels["swarm.executor"] = given->at("swarm.executor");
-  }
-  labels[std::string(service_data::kPolicyLabel)] = service_data::kDisposable;
+  if (const std::string* executor = model::Of(service).TextOf(option::kExecutor))
+    option::kExecutor.Set(&labels, *executor);
+  option::kVolumes.Set(&labels, "disposable");
   container.clear_labels();
-  (*container.mutable_labels())["swarm.network-mode"] = "none";
+  option::kNetworkMode.Set(container.mutable_labels(), "none");
   container.mutable_healthcheck()->Clear();
   container.mutable_healthcheck()->add_test("NONE");
   container.mutable_stop_grace_period()->set_seconds(1);
@@ -169,9 +164,11 @@ pb::ServiceSpec CheckSpecOf(const pb::ServiceSpec& service, const Items& group,
     if (item.copy.volume().has_slot() && is_own(item))
       volumes::AddImageVolumes({item.copy.volume().slot().target()}, &original);
   }
-  for (pb::Mount mount : original.mounts()) {
+  using Kind = model::Mount::Kind;
+  for (const model::Mount& given : model::MountsOf(original)) {
+    pb::Mount mount = given.spec();
     const auto item = std::ranges::find_if(
-        group, [&](const Item& one) { return is_own(one) && Mounts(mount, one); });
+        group, [&](const Item& one) { return is_own(one) && Mounts(given, one); });
     if (item != group.end()) {
       mount.set_type(pb::Mount::VOLUME);
       mount.set_source(scratch[static_cast<std::size_t>(item - group.begin())]);
@@ -179,11 +176,9 @@ pb::ServiceSpec CheckSpecOf(const pb::ServiceSpec& service, const Items& group,
       mount.mutable_volume_options()->clear_driver_config();
       mount.mutable_volume_options()->clear_labels();
       mount.mutable_volume_options()->set_nocopy(true);
-    } else if (mount.type() == pb::Mount::CLUSTER ||
-               (mount.type() == pb::Mount::BIND &&
-                !volumes::MayHoldData(volumes::CleanPath(mount.source())))) {
+    } else if (given.Is(Kind::kCluster) || (given.Is(Kind::kFolder) && !given.HoldsData())) {
       continue;  // a socket or a device accepts writes even on a read-only mount
-    } else if (mount.type() != pb::Mount::TMPFS) {
+    } else if (!given.Is(Kind::kMemory)) {
       mount.set_readonly(!mount.source().empty());
       if (mount.source().empty()) mount.clear_volume_options();
     }
@@ -204,8 +199,7 @@ Status RemoveScratch(Job& job) {
       api::LocalVolumeRequest request;
       request.set_name(copy.volume().name());
       request.set_node_id(copy.node_id());
-      if (const auto removed =
-              job.Call<api::LocalVolume>("/swarmd.v1.LocalVolumes/RemoveLocalVolume", request);
+      if (const auto removed = job.Call(api::LocalVolumes::kRemoveLocalVolume, request);
           !removed.ok())
         status = removed.status();
     }

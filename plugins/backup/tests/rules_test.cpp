@@ -13,7 +13,6 @@
 #include "swarm/times.h"
 #include "verify.h"
 #include "volumes/file_list.h"
-#include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::backup {
@@ -278,8 +277,8 @@ TEST(BackupCoverage, AManagersFolderThatContainsTheRepositoryIsNotSaved) {
   for (const std::string id : {"manager", "worker"}) {
     world.AddNode(id, [&id](pb::Node& node) {
       node.set_role(id == "manager" ? pb::MANAGER : pb::WORKER);
-      (*node.mutable_description()->mutable_engine()->mutable_labels())[std::string(
-          volumes::kServedLabel)] = "1";
+      (*node.mutable_description()->mutable_engine()->mutable_labels())["swarm.local-volumes"] =
+          "1";
     });
     for (const std::string path : {"/sh", "/shop"}) {
       auto copy = FromText<api::LocalVolume>("node_id: '" + id + "' volume { kind: FOLDER }");

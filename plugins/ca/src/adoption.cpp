@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swarmkit/v1/ca.calls.h"
+
 namespace swarm::ca {
 
 namespace {
@@ -35,9 +37,8 @@ class KekQuestion : public std::enable_shared_from_this<KekQuestion> {
   }
 
   void Ask() {
-    CallOn<pb::GetUnlockKeyResponse>(
-        parts_.loop, channel_, "CA/GetUnlockKey", pb::GetUnlockKeyRequest(),
-        [self = shared_from_this()](const auto& reply) { self->OnReply(reply); });
+    CallOn(parts_.loop, channel_, pb::CA::kGetUnlockKey, pb::GetUnlockKeyRequest(),
+           [self = shared_from_this()](const auto& reply) { self->OnReply(reply); });
   }
 
   void OnReply(const Result<std::shared_ptr<const pb::GetUnlockKeyResponse>>& reply) {
@@ -117,12 +118,11 @@ void FetchRoots(const std::shared_ptr<Loop>& loop, Network& network, const std::
                 Function<void(Result<std::string>)> done) {
   auto channel = network.Dial(address, {});
   if (!channel.ok()) return done(channel.status());
-  CallOn<pb::GetRootCACertificateResponse>(loop, *channel, "CA/GetRootCACertificate",
-                                           pb::GetRootCACertificateRequest(),
-                                           [done = std::move(done)](const auto& reply) mutable {
-                                             if (!reply.ok()) return done(reply.status());
-                                             done((*reply)->certificate());
-                                           });
+  CallOn(loop, *channel, pb::CA::kGetRootCACertificate, pb::GetRootCACertificateRequest(),
+         [done = std::move(done)](const auto& reply) mutable {
+           if (!reply.ok()) return done(reply.status());
+           done((*reply)->certificate());
+         });
 }
 
 }  // namespace swarm::ca

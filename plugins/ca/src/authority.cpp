@@ -80,11 +80,11 @@ void Authority::Stop() {
 void Authority::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table == Table::kCluster) {
-      auto cluster = std::static_pointer_cast<const pb::Cluster>(event.object);
+      auto cluster = event.Shared<pb::Cluster>();
       if (cluster->spec().annotations().name() != base::kClusterName) continue;
       UseCluster(event.change == Change::kRemove ? nullptr : std::move(cluster));
     } else if (event.table == Table::kNode) {
-      const auto node = std::static_pointer_cast<const pb::Node>(event.object);
+      const auto node = event.Shared<pb::Node>();
       const bool gone = event.change == Change::kRemove;
       AnswerWaiting(node->id(), gone ? nullptr : node.get());
       gone ? rotation_->OnNodeGone(node->id()) : rotation_->OnNode(*node);

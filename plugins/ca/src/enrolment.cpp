@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "pki/root_ca.h"
+#include "swarmkit/v1/ca.calls.h"
 
 namespace swarm::ca {
 
@@ -61,9 +62,8 @@ void Enrolment::Issue() {
   request.set_csr(csr_);
   request.set_token(parts_.token);
   request.set_availability(parts_.availability);
-  CallOn<pb::IssueNodeCertificateResponse>(
-      parts_.loop, route_->channel, "NodeCA/IssueNodeCertificate", std::move(request),
-      [self = shared_from_this()](const auto& reply) { self->OnIssued(reply); });
+  CallOn(parts_.loop, route_->channel, pb::NodeCA::kIssueNodeCertificate, std::move(request),
+         [self = shared_from_this()](const auto& reply) { self->OnIssued(reply); });
 }
 
 void Enrolment::OnIssued(
@@ -81,9 +81,8 @@ void Enrolment::OnIssued(
 void Enrolment::Poll() {
   pb::NodeCertificateStatusRequest request;
   request.set_node_id(node_id_);
-  CallOn<pb::NodeCertificateStatusResponse>(
-      parts_.loop, route_->channel, "NodeCA/NodeCertificateStatus", std::move(request),
-      [self = shared_from_this()](const auto& reply) { self->OnStatus(reply); });
+  CallOn(parts_.loop, route_->channel, pb::NodeCA::kNodeCertificateStatus, std::move(request),
+         [self = shared_from_this()](const auto& reply) { self->OnStatus(reply); });
 }
 
 void Enrolment::OnStatus(

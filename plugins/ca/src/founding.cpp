@@ -4,7 +4,7 @@
 #include <span>
 
 #include "base/cluster_name.h"
-#include "peers/previous_release.h"
+#include "conditions/cluster_notes.h"
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
 #include "swarm/ids.h"
@@ -48,7 +48,7 @@ pb::Cluster NewCluster(const NodeInfo& node, const std::vector<pb::ExternalCA>& 
     cluster.set_subnetsize(pools.subnet_size);
   }
   FillSpec(*cluster.mutable_spec(), node);
-  peers::MarkCluster(&cluster);
+  conditions::MarkMigrated(&cluster);
   for (const pb::ExternalCA& authority : external) {
     *cluster.mutable_spec()->mutable_ca_config()->add_external_cas() = authority;
   }

@@ -41,7 +41,7 @@ void Keeper::Start(Function<void(Status)> done) noexcept {
         store->ReadAndWatch({{Table::kCluster}}, *loop_, [this](CommitPtr commit) {
           for (const Event& event : commit->events) {
             if (event.table != Table::kCluster || event.change == Change::kRemove) continue;
-            Follow(std::static_pointer_cast<const pb::Cluster>(event.object));
+            Follow(event.Shared<pb::Cluster>());
           }
         });
     subscription_ = std::move(subscription);

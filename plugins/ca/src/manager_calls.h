@@ -32,23 +32,21 @@ struct Route {
 };
 
 // `done` on the loop, while that is there. Keeps the channel until then.
-template <class Response, class Request>
+template <class Request, class Response>
 void CallOn(const std::shared_ptr<Loop>& loop, const std::shared_ptr<Channel>& channel,
-            std::string_view method, Request request,
-            Function<void(Result<std::shared_ptr<const Response>>)> done) {
+            UnaryMethod<Request, Response> method, Request request,
+            std::type_identity_t<Function<void(Result<std::shared_ptr<const Response>>)>> done) {
   CallOptions options;
   options.timeout = kCallTimeout;
   options.metadata.emplace(base::kReleaseKey, kSdkVersion);
-  CallUnary<Response>(
-      *channel, "/docker.swarmkit.v1." + std::string(method), std::move(options),
-      std::move(request),
-      [weak = std::weak_ptr(loop), channel,
-       done = std::move(done)](Result<std::shared_ptr<const Response>> reply) mutable {
-        const auto held = weak.lock();
-        if (!held) return;
-        held->Post([channel = std::move(channel), done = std::move(done),
-                    reply = std::move(reply)]() mutable { done(std::move(reply)); });
-      });
+  CallUnary(*channel, method, std::move(options), std::move(request),
+            [weak = std::weak_ptr(loop), channel,
+             done = std::move(done)](Result<std::shared_ptr<const Response>> reply) mutable {
+              const auto held = weak.lock();
+              if (!held) return;
+              held->Post([channel = std::move(channel), done = std::move(done),
+                          reply = std::move(reply)]() mutable { done(std::move(reply)); });
+            });
 }
 
 }  // namespace swarm::ca

@@ -8,14 +8,14 @@
 #include <utility>
 #include <vector>
 
+#include "conditions/cluster_notes.h"
+#include "conditions/node_report.h"
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
 #include "founding.h"
-#include "kit/caller.h"
-#include "peers/previous_release.h"
+#include "model/service.h"
 #include "registry/reference.h"
 #include "service/release_records.h"
-#include "swarm/placement.h"
 #include "swarm/store_errors.h"
 #include "volumes/lenient_writers.h"
 
@@ -23,7 +23,6 @@ namespace swarm::ca {
 namespace {
 
 namespace api = ::swarmd::v1;
-using Labels = google::protobuf::Map<std::string, std::string>;
 
 // Changes one object. It reads the object anew, because clients may write meanwhile.
 struct MigrationStep {
@@ -31,23 +30,6 @@ struct MigrationStep {
   TransactionFn write;
 };
 using MigrationSteps = std::vector<MigrationStep>;
-
-std::string ValueIn(const Labels& labels, std::string_view key) {
-  const auto found = labels.find(std::string(key));
-  return found != labels.end() ? found->second : "";
-}
-
-// Whether the cluster ran a command without its image wherever the node's default executor did so.
-bool RanUnlabelledProcesses(const pb::Cluster& cluster) {
-  const std::string version = ValueIn(cluster.spec().annotations().labels(), peers::kVersionLabel);
-  return version != "2" && version != "3";
-}
-
-bool IgnoredImageUpdates(const pb::Cluster& cluster) {
-  const Labels& labels = cluster.spec().annotations().labels();
-  return ValueIn(labels, peers::kDefaultsLabel) != "3" &&
-         ValueIn(labels, peers::kVersionLabel) != "3";
-}
 
 // Whether a node's default executor could run this as a process.
 bool IsUnlabelledCommand(const pb::TaskSpec& spec, const pb::Annotations& service) {
@@ -58,8 +40,8 @@ bool IsUnlabelledCommand(const pb::TaskSpec& spec, const pb::Annotations& servic
 // Returns the node's default executor if that ignores images, and otherwise "".
 std::string ProcessExecutorOf(const pb::Node& node) {
   if (!constraint::IgnoresImages(node)) return "";
-  const std::string listed = ValueIn(node.description().engine().labels(), kExecutorsLabel);
-  return listed.empty() ? "process" : listed.substr(0, listed.find(','));
+  const std::string_view executor = conditions::DefaultExecutorOf(node.description());
+  return std::string(executor.empty() ? "process" : executor);
 }
 
 // Finds out which services ran as processes without saying so. The answer depends on the nodes of
@@ -67,10 +49,8 @@ std::string ProcessExecutorOf(const pb::Node& node) {
 class Processes {
  public:
   explicit Processes(ViewPtr view) : view_(std::move(view)) {
-    (void)view_->FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-      auto node = std::static_pointer_cast<const pb::Node>(message);
+    (void)view_->ForEach<pb::Node>(By::All(), [this](const std::shared_ptr<const pb::Node>& node) {
       if (node->description().has_engine()) nodes_[node->id()] = {node, ProcessExecutorOf(*node)};
-      return true;
     });
   }
 
@@ -103,9 +83,9 @@ class Processes {
     if (!IsUnlabelledCommand(spec->task(), spec->annotations())) return false;
     const std::string executor = OnlyExecutorOf(*spec);
     if (executor.empty()) return false;
-    Labels& labels = *spec->mutable_annotations()->mutable_labels();
-    labels[std::string(kExecutorLabel)] = executor;
-    if (labels.contains(access::kStackLabel)) labels[peers::kMigratedExecutorLabel] = "true";
+    option::Labels* labels = spec->mutable_annotations()->mutable_labels();
+    option::kExecutor.Set(labels, executor);
+    if (!model::StackOf(*spec).empty()) option::kExecutorMigrated.Set(labels, "true");
     return true;
   }
 
@@ -182,13 +162,12 @@ bool LabelProcesses(Processes& processes, api::StoredRollout* rollout) {
 // Otherwise the upgrade would roll out whatever the tag has become since the service was deployed.
 // The plugin image-updates replaces the label's value with the digest that it skips.
 bool SkipPresentDigest(pb::Service* service) {
-  constexpr const char* kTriedLabel = "swarm.image-updates.tried";
-  const pb::ServiceSpec& spec = service->spec();
-  const std::string tag(registry::WithoutDigest(spec.task().container().image()));
-  if (ValueIn(spec.annotations().labels(), "swarm.image-updates") != "true" ||
-      ValueIn(spec.annotations().labels(), kTriedLabel) == tag)
+  const model::Service stored = model::Of(*service);
+  const std::string tag(registry::WithoutDigest(stored.container().image()));
+  if (!stored.Value(option::kImageUpdates) || stored.Value(option::kImageUpdatesTried) == tag)
     return false;
-  (*service->mutable_spec()->mutable_annotations()->mutable_labels())[kTriedLabel] = tag;
+  option::kImageUpdatesTried.Set(service->mutable_spec()->mutable_annotations()->mutable_labels(),
+                                 tag);
   return true;
 }
 
@@ -233,7 +212,7 @@ void AddTaskSteps(const Reader& store, const pb::Service& service, Processes& pr
     auto& labelled = made[{task->service_annotations.get(), executor}];
     if (!labelled) {
       labelled = std::make_shared<pb::Annotations>(*task->service_annotations);
-      (*labelled->mutable_labels())[std::string(kExecutorLabel)] = executor;
+      option::kExecutor.Set(labelled->mutable_labels(), executor);
     }
     steps->push_back({"task " + task->id, [id = task->id, labelled](Transaction& tx) {
                         const TaskPtr stored = tx.GetTask(id);
@@ -273,7 +252,7 @@ Status Mark(Transaction& tx) {
   const auto stored = FindCluster(tx);
   if (!stored) return Status::Ok();
   auto cluster = std::make_shared<pb::Cluster>(*stored);
-  peers::MarkCluster(cluster.get());
+  conditions::MarkMigrated(cluster.get());
   return tx.Update(std::move(cluster));
 }
 
@@ -282,15 +261,15 @@ MigrationSteps PlanMigration(const ViewPtr& view, const Logger& logger) {
   const Services all = view->Find<pb::Service>(By::All()).value();
   // A marked cluster needs this too, because release 0.5.0 has the mark but not these records.
   for (const auto& service : all) {
-    if (service->spec().task().container().mounts().empty()) continue;
+    if (!model::Of(*service).HasMounts()) continue;
     steps.push_back(
         {"service " + service->spec().annotations().name(),
          [id = service->id()](Transaction& tx) { return volumes::RecordLenientWriter(tx, id); }});
   }
   const auto cluster = FindCluster(*view);
-  if (!cluster || peers::IsMarked(*cluster)) return steps;
-  if (RanUnlabelledProcesses(*cluster)) KeepProcesses(view, all, logger, &steps);
-  if (IgnoredImageUpdates(*cluster)) {
+  if (!cluster || conditions::IsMigrated(*cluster)) return steps;
+  if (conditions::RanUnlabelledProcesses(*cluster)) KeepProcesses(view, all, logger, &steps);
+  if (conditions::IgnoredImageUpdates(*cluster)) {
     for (const auto& service : all) AddServiceStep(*service, &SkipPresentDigest, &steps);
   }
   steps.push_back({"cluster", &Mark});

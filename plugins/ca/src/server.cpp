@@ -4,14 +4,15 @@
 #include <utility>
 
 #include "cfssl/spec.h"
+#include "conditions/cluster_notes.h"
 #include "identity.h"
 #include "migration.h"
-#include "peers/previous_release.h"
 #include "swarm/bind.h"
 #include "swarm/ca.h"
 #include "swarm/consensus.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/store_errors.h"
+#include "swarmkit/v1/ca.calls.h"
 
 namespace swarm::ca {
 
@@ -22,20 +23,17 @@ constexpr Duration kMigrationRetry = std::chrono::seconds(2);
 // Handlers run on any thread: they carry each call to the loop. A call that arrives during Stop is
 // dropped with it, which answers the caller.
 template <class Request>
-std::shared_ptr<UnaryHandler> Carry(const std::shared_ptr<Loop>& loop,
-                                    const std::shared_ptr<Authority>& authority,
-                                    void (Authority::*method)(const CallContextPtr&, const Request&,
-                                                              UnaryReply)) {
-  return MakeUnaryHandler<Request>(
-      [loop = std::weak_ptr(loop), weak = std::weak_ptr(authority), method](
-          CallContextPtr context, std::shared_ptr<const Request> request, UnaryReply reply) {
-        const auto held = loop.lock();
-        if (!held) return reply(Status(Code::kUnavailable, "the CA has stopped"));
-        held->Post([weak, method, context = std::move(context), request = std::move(request),
-                    reply = std::move(reply)]() mutable {
-          if (auto self = weak.lock()) (*self.*method)(context, *request, std::move(reply));
-        });
-      });
+auto Carry(const std::shared_ptr<Loop>& loop, const std::shared_ptr<Authority>& authority,
+           void (Authority::*method)(const CallContextPtr&, const Request&, UnaryReply)) {
+  return [loop = std::weak_ptr(loop), weak = std::weak_ptr(authority), method](
+             CallContextPtr context, std::shared_ptr<const Request> request, UnaryReply reply) {
+    const auto held = loop.lock();
+    if (!held) return reply(Status(Code::kUnavailable, "the CA has stopped"));
+    held->Post([weak, method, context = std::move(context), request = std::move(request),
+                reply = std::move(reply)]() mutable {
+      if (auto self = weak.lock()) (*self.*method)(context, *request, std::move(reply));
+    });
+  };
 }
 
 }  // namespace
@@ -142,7 +140,7 @@ void Server::MigrateAndServe(Store& store, const WriterPtr& writer, Function<voi
     if (status.ok() || stopped_) return Serve(std::move(done));
     logger.Warn("the migration of the store was cut short", {{"error", status.message()}});
     const auto cluster = FindCluster(*store.Read());
-    if (cluster && peers::IsMarked(*cluster)) return Serve(std::move(done));
+    if (cluster && conditions::IsMigrated(*cluster)) return Serve(std::move(done));
     // No component may act on objects that are not migrated.
     migration_retry_ =
         loop_->After(kMigrationRetry, [this, &store, writer, done = std::move(done)]() mutable {
@@ -160,19 +158,18 @@ void Server::Serve(Function<void(Status)> done) {
 
 Status Server::RegisterMethods() {
   Status status;
-  const auto add = [&](std::string_view method, std::shared_ptr<UnaryHandler> handler) {
-    auto made = context_.router().Register("/docker.swarmkit.v1." + std::string(method),
-                                           std::move(handler));
+  const auto add = [&](auto method, auto fn) {
+    auto made = RegisterMethod(context_.router(), method, std::move(fn));
     if (made.ok()) {
       registrations_.push_back(std::move(*made));
     } else if (status.ok()) {
       status = made.status();
     }
   };
-  add("CA/GetRootCACertificate", Carry(loop_, authority_, &Authority::GetRootCertificate));
-  add("CA/GetUnlockKey", Carry(loop_, authority_, &Authority::GetUnlockKey));
-  add("NodeCA/IssueNodeCertificate", Carry(loop_, authority_, &Authority::Issue));
-  add("NodeCA/NodeCertificateStatus", Carry(loop_, authority_, &Authority::GetStatus));
+  add(pb::CA::kGetRootCACertificate, Carry(loop_, authority_, &Authority::GetRootCertificate));
+  add(pb::CA::kGetUnlockKey, Carry(loop_, authority_, &Authority::GetUnlockKey));
+  add(pb::NodeCA::kIssueNodeCertificate, Carry(loop_, authority_, &Authority::Issue));
+  add(pb::NodeCA::kNodeCertificateStatus, Carry(loop_, authority_, &Authority::GetStatus));
   return status;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "conditions/cluster_notes.h"
 #include "fakes/memory_consensus.h"
 #include "fakes/reference_store.h"
 #include "founding.h"
@@ -143,7 +144,7 @@ class OldStore {
 
   ViewPtr Read() const { return store_.Read(); }
   pb::Service Service(const std::string& name) const { return *Read()->Get<pb::Service>(name); }
-  bool IsMarked() const { return peers::IsMarked(*FindCluster(*Read())); }
+  bool IsMarked() const { return conditions::IsMigrated(*FindCluster(*Read())); }
 
  private:
   Simulation simulation_{1};
@@ -292,7 +293,7 @@ void ExpectMigratedStack(const OldStore& store) {
         services::kVersions.Get(*view, "shop_process").value().specs(0),
         services::kRollouts.Get(*view, "shop").value().request().plan().steps(0).spec()}) {
     EXPECT_EQ(LabelOf(spec.annotations()), "process");
-    EXPECT_EQ(LabelOf(spec.annotations(), peers::kMigratedExecutorLabel), "true");
+    EXPECT_EQ(LabelOf(spec.annotations(), "swarm.executor.migrated"), "true");
   }
   EXPECT_EQ(LabelOf(service.spec().annotations(), kTried), "app:1");
   EXPECT_EQ(LabelOf(store.Service("shop_oci").spec().annotations()), "");
@@ -358,7 +359,7 @@ TEST(MigrationTest, ADeploymentKeepsTheExecutorUntilItsFilesChooseOne) {
   const auto deployed = [&stored](pb::ServiceSpec wanted) {
     peers::KeepMigratedExecutor(stored, &wanted);
     return LabelOf(wanted.annotations()) + "," +
-           LabelOf(wanted.annotations(), peers::kMigratedExecutorLabel);
+           LabelOf(wanted.annotations(), "swarm.executor.migrated");
   };
   pb::ServiceSpec without_command = CommandSpec("shop_process");
   without_command.mutable_task()->mutable_container()->clear_command();
@@ -371,7 +372,7 @@ TEST(MigrationTest, ADeploymentKeepsTheExecutorUntilItsFilesChooseOne) {
 
 TEST_F(ServerTest, ANewClusterIsMarkedAndAnOldOneBeforeTheStartEnds) {
   Start();
-  EXPECT_TRUE(peers::IsMarked(*Cluster()));
+  EXPECT_TRUE(conditions::IsMigrated(*Cluster()));
   Stop();
   ChangeCluster(
       [](pb::Cluster& cluster) { cluster.mutable_spec()->mutable_annotations()->clear_labels(); });
@@ -380,10 +381,10 @@ TEST_F(ServerTest, ANewClusterIsMarkedAndAnOldOneBeforeTheStartEnds) {
   std::optional<Status> started;
   server_->Start([&](Status status) { started = std::move(status); });
   simulation_.RunFor(1s);
-  EXPECT_FALSE(started || peers::IsMarked(*Cluster()));
+  EXPECT_FALSE(started || conditions::IsMigrated(*Cluster()));
   simulation_.RunFor(2s);
   EXPECT_EQ(started, Status::Ok());
-  EXPECT_TRUE(peers::IsMarked(*Cluster()));
+  EXPECT_TRUE(conditions::IsMigrated(*Cluster()));
 }
 
 }  // namespace

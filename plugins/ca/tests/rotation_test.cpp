@@ -47,10 +47,10 @@ class RotationTest : public testing::Test {
   void OnCommit(const Commit& commit) {
     for (const Event& event : commit.events) {
       if (event.table == Table::kCluster) {
-        rotation_->Follow(static_cast<const pb::Cluster&>(*event.object));
+        rotation_->Follow(*event.As<pb::Cluster>());
         continue;
       }
-      const auto& node = static_cast<const pb::Node&>(*event.object);
+      const auto& node = *event.As<pb::Node>();
       if (event.change == Change::kRemove) {
         rotation_->OnNodeGone(node.id());
       } else {

@@ -17,6 +17,7 @@
 #include "server.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/simulation.h"
+#include "swarmkit/v1/ca.calls.h"
 
 namespace swarm::ca {
 
@@ -83,12 +84,13 @@ class ServerTest : public testing::Test {
         {Listener::kRemote, Identity{id, organization, {role}}, "10.0.0.9:1"});
   }
   template <class Response, class Request>
-  Result<std::shared_ptr<const Response>> Call(Channel& channel, std::string_view method,
+  Result<std::shared_ptr<const Response>> Call(Channel& channel,
+                                               const UnaryMethod<Request, Response>& method,
                                                Request request) {
     std::optional<Result<std::shared_ptr<const Response>>> out;
-    auto call = CallUnary<Response>(
-        channel, "/docker.swarmkit.v1." + std::string(method), {}, std::move(request),
-        [&](Result<std::shared_ptr<const Response>> result) { out = std::move(result); });
+    auto call =
+        CallUnary(channel, method, {}, std::move(request),
+                  [&](Result<std::shared_ptr<const Response>> result) { out = std::move(result); });
     simulation_.RunUntil([&] { return out.has_value(); }, 5s);
     if (out) return *out;
     call->Cancel();
@@ -102,14 +104,13 @@ class ServerTest : public testing::Test {
     request.set_csr(csr);
     request.set_token(token);
     request.set_availability(pb::NodeSpec::DRAIN);
-    return Call<pb::IssueNodeCertificateResponse>(channel, "NodeCA/IssueNodeCertificate", request);
+    return Call(channel, pb::NodeCA::kIssueNodeCertificate, request);
   }
   Result<std::shared_ptr<const pb::NodeCertificateStatusResponse>> GetStatus(
       const std::string& id) {
     pb::NodeCertificateStatusRequest request;
     request.set_node_id(id);
-    return Call<pb::NodeCertificateStatusResponse>(*anonymous_, "NodeCA/NodeCertificateStatus",
-                                                   request);
+    return Call(*anonymous_, pb::NodeCA::kNodeCertificateStatus, request);
   }
 
   Simulation simulation_{5};

@@ -9,6 +9,7 @@
 #include "pki/chain.h"
 #include "pki/text_keys.h"
 #include "server_fixture.h"
+#include "swarmkit/v1/ca.calls.h"
 
 namespace swarm::ca {
 namespace {
@@ -68,8 +69,8 @@ TEST_F(ServerTest, AutoLockMakesAnUnlockKey) {
 
 TEST_F(ServerTest, AnswersTheExactRootCertificate) {
   Start();
-  const auto root = Call<pb::GetRootCACertificateResponse>(*anonymous_, "CA/GetRootCACertificate",
-                                                           pb::GetRootCACertificateRequest());
+  const auto root =
+      Call(*anonymous_, pb::CA::kGetRootCACertificate, pb::GetRootCACertificateRequest());
   ASSERT_TRUE(root.ok()) << root.status();
   EXPECT_EQ((*root)->certificate(), root_.roots_pem());
 }
@@ -197,11 +198,11 @@ TEST_F(ServerTest, StatusWaitsUntilTheCertificateIsThere) {
   pb::NodeCertificateStatusRequest request;
   request.set_node_id("waiting");
   std::optional<Code> answered;
-  auto call = CallUnary<pb::NodeCertificateStatusResponse>(
-      *anonymous_, "/docker.swarmkit.v1.NodeCA/NodeCertificateStatus", {}, request,
-      [&](Result<std::shared_ptr<const pb::NodeCertificateStatusResponse>> result) {
-        answered = result.status().code();
-      });
+  auto call =
+      CallUnary(*anonymous_, pb::NodeCA::kNodeCertificateStatus, {}, request,
+                [&](Result<std::shared_ptr<const pb::NodeCertificateStatusResponse>> result) {
+                  answered = result.status().code();
+                });
   simulation_.RunFor(1s);
   EXPECT_FALSE(answered);
   Write([](Transaction& tx) {
@@ -222,11 +223,11 @@ TEST_F(ServerTest, StopAnswersWhoIsWaiting) {
   pb::NodeCertificateStatusRequest request;
   request.set_node_id("waiting");
   std::optional<Status> answered;
-  auto call = CallUnary<pb::NodeCertificateStatusResponse>(
-      *anonymous_, "/docker.swarmkit.v1.NodeCA/NodeCertificateStatus", {}, request,
-      [&](Result<std::shared_ptr<const pb::NodeCertificateStatusResponse>> result) {
-        answered = result.status();
-      });
+  auto call =
+      CallUnary(*anonymous_, pb::NodeCA::kNodeCertificateStatus, {}, request,
+                [&](Result<std::shared_ptr<const pb::NodeCertificateStatusResponse>> result) {
+                  answered = result.status();
+                });
   simulation_.RunFor(1s);
   Stop();
   ASSERT_TRUE(simulation_.RunUntil([&] { return answered.has_value(); }, 5s));
@@ -260,20 +261,19 @@ TEST_F(ServerTest, RequestsWaitForASigner) {
 TEST_F(ServerTest, UnlockKeyIsForManagersOnly) {
   context_.node_info.auto_lock = true;
   Start();
-  const auto key = Call<pb::GetUnlockKeyResponse>(*As("manager1", "swarm-manager"),
-                                                  "CA/GetUnlockKey", pb::GetUnlockKeyRequest());
+  const auto key =
+      Call(*As("manager1", "swarm-manager"), pb::CA::kGetUnlockKey, pb::GetUnlockKeyRequest());
   ASSERT_TRUE(key.ok()) << key.status();
   EXPECT_EQ((*key)->unlock_key(), Cluster()->unlock_keys(0).key());
   EXPECT_EQ((*key)->version().index(), Cluster()->meta().version().index());
-  const auto refused = Call<pb::GetUnlockKeyResponse>(*As("worker1", "swarm-worker"),
-                                                      "CA/GetUnlockKey", pb::GetUnlockKeyRequest());
+  const auto refused =
+      Call(*As("worker1", "swarm-worker"), pb::CA::kGetUnlockKey, pb::GetUnlockKeyRequest());
   EXPECT_EQ(refused.status().code(), Code::kPermissionDenied);
 }
 
 TEST_F(ServerTest, AnUnlockedClusterHasNoUnlockKey) {
   Start();
-  const auto key =
-      Call<pb::GetUnlockKeyResponse>(*local_, "CA/GetUnlockKey", pb::GetUnlockKeyRequest());
+  const auto key = Call(*local_, pb::CA::kGetUnlockKey, pb::GetUnlockKeyRequest());
   ASSERT_TRUE(key.ok()) << key.status();
   EXPECT_EQ((*key)->unlock_key(), "");
   EXPECT_EQ((*key)->version().index(), Cluster()->meta().version().index());

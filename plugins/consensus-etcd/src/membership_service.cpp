@@ -6,14 +6,14 @@
 #include "base/host_port.h"
 #include "encryption.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/shared_log.calls.h"
+#include "swarmkit/v1/raft.calls.h"
 
 namespace swarm::etcd {
 namespace {
 
 namespace v1 = ::swarmd::v1;
 
-constexpr char kJoinMethod[] = "/swarmd.v1.SharedLog/Join";
-constexpr char kProbeMethod[] = "/swarmd.v1.SharedLog/Probe";
 constexpr std::size_t kLongestAddress = 300;
 
 class RefuseRaft final : public UnaryHandler {
@@ -39,14 +39,15 @@ void CallJoin(Channel& manager, v1::JoinSharedLogRequest request,
               Function<void(Result<Payload>)> done) {
   CallOptions options;
   options.timeout = std::chrono::seconds(30);
-  manager.Call(kJoinMethod, std::move(options), Payload::Of(std::move(request)), std::move(done));
+  manager.Call(swarmd::v1::SharedLog::kJoin.path, std::move(options),
+               Payload::Of(std::move(request)), std::move(done));
 }
 
 void CallProbe(Channel& manager, Function<void(const Reply<v1::ProbeSharedLogResponse>&)> done) {
   CallOptions options;
   options.timeout = std::chrono::seconds(5);
-  CallUnary<v1::ProbeSharedLogResponse>(manager, kProbeMethod, std::move(options),
-                                        v1::ProbeSharedLogRequest(), std::move(done));
+  CallUnary(manager, swarmd::v1::SharedLog::kProbe, std::move(options), v1::ProbeSharedLogRequest(),
+            std::move(done));
 }
 
 MembershipService::MembershipService(Context& context, const Replica& replica, ChangeGroup change)
@@ -71,9 +72,11 @@ Status MembershipService::Register(Router& router) {
         response.set_log_id(replica_.local().log_id());
         reply(Payload::Of(std::move(response)));
       });
-  SWARM_RETURN_IF_ERROR(add(kJoinMethod, MakeUnaryHandler<v1::JoinSharedLogRequest>(join)));
-  SWARM_RETURN_IF_ERROR(add(kProbeMethod, MakeUnaryHandler<v1::ProbeSharedLogRequest>(probe)));
-  return add("/docker.swarmkit.v1.RaftMembership/Join", std::make_shared<RefuseRaft>());
+  SWARM_RETURN_IF_ERROR(
+      add(swarmd::v1::SharedLog::kJoin.path, MakeHandler(swarmd::v1::SharedLog::kJoin, join)));
+  SWARM_RETURN_IF_ERROR(
+      add(swarmd::v1::SharedLog::kProbe.path, MakeHandler(swarmd::v1::SharedLog::kProbe, probe)));
+  return add(::docker::swarmkit::v1::RaftMembership::kJoin.path, std::make_shared<RefuseRaft>());
 }
 
 void MembershipService::Close() {

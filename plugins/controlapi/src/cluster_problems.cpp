@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kit/text.h"
+#include "model/service.h"
 #include "network_problems.h"
 #include "node_problems.h"
 #include "pki/certificate.h"
@@ -28,15 +29,6 @@ constexpr int kMaxParsesPerRequest = 500;
 // A rollback is listed as a problem for this long, because the service's health verdict, which
 // names the failed task, may come after the commit that begins the rollback.
 constexpr Duration kRollbackTtl = std::chrono::seconds(6);
-
-template <class M, class Visit>
-void VisitAll(const View& view, const By& by, Visit visit) {
-  // The tables have the indexes that are used here, so no search fails.
-  (void)view.FindMessages(TableOf<M>::value, by, [&visit](const MessagePtr& message) {
-    visit(static_cast<const M&>(*message));
-    return true;
-  });
-}
 
 Problem& AddUrgent(Problem problem, WallTime since, ProblemList* out) {
   problem.urgent = true;
@@ -62,7 +54,7 @@ void ClusterProblems::OnVerdicts(const task_counts::Changes& changes) {
   for (const Verdict& verdict : changes.verdicts) {
     const bool is_healthy = verdict.state > State::kRunning ||
                             (verdict.state == State::kRunning && verdict.counts.missing == 0 &&
-                             !task_counts::IsJob(verdict.service->spec()));
+                             !model::Of(*verdict.service).IsJob());
     if (!IsDown(verdict)) down_since_.erase(verdict.service->id());
     if (is_healthy && !verdict.task && !RunsNowhere(verdict)) {
       verdicts_.erase(verdict.service->id());
@@ -81,8 +73,8 @@ void ClusterProblems::OnVerdicts(const task_counts::Changes& changes) {
 void ClusterProblems::OnCommit(const Commit& commit, WallTime now) {
   for (const Event& event : commit.events) {
     if (event.table != Table::kService || !event.old_object) continue;
-    const auto service = std::static_pointer_cast<const pb::Service>(event.object);
-    const auto& before = static_cast<const pb::Service&>(*event.old_object).update_status();
+    const auto service = event.Shared<pb::Service>();
+    const auto& before = event.OldAs<pb::Service>()->update_status();
     const auto& after = service->update_status();
     if (before.state() == pb::UpdateStatus::UPDATING &&
         after.state() == pb::UpdateStatus::ROLLBACK_STARTED &&
@@ -97,12 +89,13 @@ ProblemList ClusterProblems::FindProblems(const View& view, const LeaderFacts& f
                                           WallTime now) {
   ProblemList out;
   std::vector<const pb::Node*> nodes;
-  VisitAll<pb::Node>(view, By::All(), [&nodes](const pb::Node& node) { nodes.push_back(&node); });
+  (void)view.ForEach<pb::Node>(By::All(),
+                               [&nodes](const pb::Node& node) { nodes.push_back(&node); });
   FindNodeProblems(nodes, facts, now, &out);
   // In safe mode the nodes cannot report, so their labels are out of date.
   if (!facts.safe_mode) FindNetworkProblems(nodes, view, now, &out);
   CheckNodeCertificates(nodes, view, now, &out);
-  VisitAll<pb::Cluster>(view, By::All(), [&](const pb::Cluster& cluster) {
+  (void)view.ForEach<pb::Cluster>(By::All(), [&](const pb::Cluster& cluster) {
     CheckRootCertificateExpiry(cluster, now, &out);
   });
   AddRollbackProblems(now, &out);

@@ -1,4 +1,5 @@
 // Changing the cluster: its settings, its join tokens, the key that unlocks managers.
+#include <fmt/core.h>
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -11,10 +12,10 @@
 #include "blacklist.h"
 #include "cluster_methods.h"
 #include "cluster_redaction.h"
-#include "consensus/timing_label.h"
+#include "conditions/cluster_notes.h"
 #include "durations.h"
+#include "model/options.h"
 #include "network_report/encryption.h"
-#include "peers/previous_release.h"
 #include "pki/certificate.h"
 #include "pki/text_keys.h"
 #include "root_rotation.h"
@@ -98,39 +99,18 @@ void SetUnlockKey(Backend& backend, bool rotate, pb::Cluster* cluster) {
   }
 }
 
-// For labels that the managers depend on. A spec without the label does not mean to drop it, and
-// none may change it. False: the spec does.
-bool KeepLabel(std::string_view name, const pb::Cluster& stored, pb::Cluster* cluster) {
-  const std::string key(name);
-  const auto& before = stored.spec().annotations().labels();
-  auto& labels = *cluster->mutable_spec()->mutable_annotations()->mutable_labels();
-  const auto kept = before.find(key);
-  const auto wanted = labels.find(key);
-  const bool same =
-      wanted == labels.end() || (kept != before.end() && wanted->second == kept->second);
-  if (kept != before.end()) labels[key] = kept->second;
-  return same;
-}
-
-// Only the migration of stored state writes these labels. A client that added them would prevent
-// the migration, and a client that removed them would repeat it.
-void KeepMarks(const pb::Cluster& stored, pb::Cluster* cluster) {
-  for (const char* key : {peers::kVersionLabel, peers::kDefaultsLabel}) {
-    cluster->mutable_spec()->mutable_annotations()->mutable_labels()->erase(key);
-    KeepLabel(key, stored, cluster);
-  }
-}
-
 // A spec without the label keeps the setting, so that no client ends encryption by accident.
 Status CheckEncryption(const pb::Cluster& stored, const Reader& reader, pb::Cluster* cluster) {
   using network_report::EncryptionSetting;
-  using network_report::kEncryptLabel;
-  if (!cluster->spec().annotations().labels().contains(kEncryptLabel)) {
-    KeepLabel(kEncryptLabel, stored, cluster);
+  option::Labels* labels = cluster->mutable_spec()->mutable_annotations()->mutable_labels();
+  if (option::kEncrypt.TextIn(*labels) == nullptr) {
+    if (const std::string* kept = option::kEncrypt.TextIn(stored.spec().annotations().labels()))
+      option::kEncrypt.Set(labels, *kept);
     return Status::Ok();
   }
   const auto wanted = EncryptionSetting(cluster->spec());
-  if (!wanted) return Invalid("the label " + std::string(kEncryptLabel) + " must be true or false");
+  if (!wanted)
+    return Invalid(fmt::format("the label {} must be true or false", option::kEncrypt.key));
   if (!*wanted || EncryptionSetting(stored.spec()) == true) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto nodes, reader.Find<pb::Node>(By::All()));
   for (const auto& node : nodes)
@@ -161,19 +141,15 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
         *cluster->mutable_root_ca(),
         ChangeRoot(stored->root_ca(), request.spec().ca_config(), change.rotation, backend.Now()));
   }
-  const bool timing_kept = KeepLabel(consensus::kTimingLabel, *stored, cluster.get());
+  Status notes_kept = conditions::KeepNotes(*stored, cluster.get());
   SWARM_RETURN_IF_ERROR(slots::SilenceTimeoutOf(cluster->spec()).status());
   SWARM_RETURN_IF_ERROR(CheckEncryption(*stored, tx, cluster.get()));
-  KeepMarks(*stored, cluster.get());
   PurgeBlacklist(cluster.get(), backend.Now());
   RotateTokens(backend, request.rotation(), cluster.get());
   SetUnlockKey(backend, request.rotation().manager_unlock_key(), cluster.get());
   SWARM_ASSIGN_OR_RETURN(auto changed, Update(tx, std::move(cluster)));
   // Not before: who has an old spec is told that.
-  if (!timing_kept) {
-    return Invalid("the label " + std::string(consensus::kTimingLabel) +
-                   " is maintained by the managers: leave it unchanged, or omit it");
-  }
+  if (!notes_kept.ok()) return notes_kept;
   return changed;
 }
 

@@ -7,6 +7,7 @@
 #include "cluster_redaction.h"
 #include "filters.h"
 #include "registrar.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -37,9 +38,9 @@ Result<Payload> ListClusters(const Backend& backend, const pb::ListClustersReque
 }  // namespace
 
 void RegisterClusters(Registrar& registrar) {
-  registrar.Read<pb::GetClusterRequest>("GetCluster", GetCluster);
-  registrar.Read<pb::ListClustersRequest>("ListClusters", ListClusters);
-  registrar.Write<pb::UpdateClusterRequest>("UpdateCluster", UpdateCluster);
+  registrar.Read(pb::Control::kGetCluster, GetCluster);
+  registrar.Read(pb::Control::kListClusters, ListClusters);
+  registrar.Write(pb::Control::kUpdateCluster, UpdateCluster);
 }
 
 }  // namespace swarm::controlapi

@@ -5,13 +5,18 @@
 #include <vector>
 
 #include "payload_methods.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
 
 struct ConfigKind {
   static constexpr const char* kWord = "config";
-  static constexpr const char* kName = "Config";
+  static constexpr auto kCreate = pb::Control::kCreateConfig;
+  static constexpr auto kGet = pb::Control::kGetConfig;
+  static constexpr auto kUpdate = pb::Control::kUpdateConfig;
+  static constexpr auto kList = pb::Control::kListConfigs;
+  static constexpr auto kRemove = pb::Control::kRemoveConfig;
   using Object = pb::Config;
   using CreateRequest = pb::CreateConfigRequest;
   using GetRequest = pb::GetConfigRequest;

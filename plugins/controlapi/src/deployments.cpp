@@ -13,6 +13,7 @@
 #include "registry/reference.h"
 #include "reviewed_write.h"
 #include "swarm/store_errors.h"
+#include "swarmd/v1/deployments.calls.h"
 #include "validation/planned_view.h"
 #include "validation/writes.h"
 
@@ -191,8 +192,8 @@ Result<Payload> CheckRights(const Backend& /*backend*/, const validation::Reques
 }  // namespace
 
 void RegisterDeployments(Registrar& registrar) {
-  registrar.Read<validation::Request>(validation::kValidateDeployment, ValidateDeployment);
-  registrar.Here<validation::Request>(validation::kCheckRights, CheckRights);
+  registrar.Read(swarmd::v1::Deployments::kValidateDeployment, ValidateDeployment);
+  registrar.Here(swarmd::v1::Deployments::kCheckRights, CheckRights);
 }
 
 }  // namespace swarm::controlapi

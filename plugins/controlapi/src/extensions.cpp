@@ -8,7 +8,7 @@
 #include "answer.h"
 #include "registrar.h"
 #include "swarm/store_errors.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -76,9 +76,8 @@ Status CheckExtensionUnused(const std::string& name, const Reader& reader) {
   std::string users;
   std::size_t count = 0;
   SWARM_RETURN_IF_ERROR(
-      reader.FindMessages(Table::kResource, By::OfKind(name), [&](const MessagePtr& message) {
-        users += (count == 0 ? "" : ", ") +
-                 static_cast<const pb::Resource&>(*message).annotations().name();
+      reader.ForEach<pb::Resource>(By::OfKind(name), [&](const pb::Resource& resource) {
+        users += (count == 0 ? "" : ", ") + resource.annotations().name();
         return ++count < kNamedUsers;
       }));
   if (count == 0) return Status::Ok();
@@ -105,9 +104,9 @@ void RemoveExtension(Call call, std::shared_ptr<const pb::RemoveExtensionRequest
 }  // namespace
 
 void RegisterExtensions(Registrar& registrar) {
-  registrar.Write<pb::CreateExtensionRequest>("CreateExtension", CreateExtension);
-  registrar.Read<pb::GetExtensionRequest>("GetExtension", GetExtension);
-  registrar.Write<pb::RemoveExtensionRequest>("RemoveExtension", RemoveExtension);
+  registrar.Write(pb::Control::kCreateExtension, CreateExtension);
+  registrar.Read(pb::Control::kGetExtension, GetExtension);
+  registrar.Write(pb::Control::kRemoveExtension, RemoveExtension);
 }
 
 }  // namespace swarm::controlapi

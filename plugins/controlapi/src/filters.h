@@ -77,12 +77,9 @@ template <class Object, class Fits>
 Result<std::vector<std::shared_ptr<const Object>>> Select(const Reader& view, const By& by,
                                                           const Fits& fits) {
   std::vector<std::shared_ptr<const Object>> out;
-  const Status status =
-      view.FindMessages(TableOf<Object>::value, by, [&](const MessagePtr& message) {
-        auto object = std::static_pointer_cast<const Object>(message);
-        if (fits(*object)) out.push_back(std::move(object));
-        return true;
-      });
+  const Status status = view.ForEach<Object>(by, [&](std::shared_ptr<const Object> object) {
+    if (fits(*object)) out.push_back(std::move(object));
+  });
   if (!status.ok()) return ListError(status);
   return out;
 }

@@ -1,7 +1,7 @@
 // Which services of this manager are up: polled by nodes before they use the local socket, and by
 // managers before they pass calls on to a new leader.
 #include "registrar.h"
-#include "swarmkit/v1/health.pb.h"
+#include "swarmkit/v1/health.calls.h"
 
 namespace swarm::controlapi {
 
@@ -22,8 +22,6 @@ Result<Payload> Check(const Backend&, const pb::HealthCheckRequest& request) {
 
 }  // namespace
 
-void RegisterHealth(Registrar& registrar) {
-  registrar.Here<pb::HealthCheckRequest>("/docker.swarmkit.v1.Health/Check", Check);
-}
+void RegisterHealth(Registrar& registrar) { registrar.Here(pb::Health::kCheck, Check); }
 
 }  // namespace swarm::controlapi

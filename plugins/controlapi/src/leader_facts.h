@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "attachment/paths.h"
+#include "conditions/faults.h"
 #include "swarm/consensus.h"
 #include "swarm/settings.h"
 #include "swarm/store.h"
@@ -34,7 +35,7 @@ struct LeaderFacts {
   std::string address;  // at which the nodes reach this manager
   bool safe_mode = false;
   std::vector<Member> members = {};
-  std::map<std::string, std::string> own_labels = {};  // see conditions::Registry::Labels
+  conditions::Faults own_faults = {};  // see conditions::Registry::OwnFaults
   std::shared_ptr<const attachment::PathReport> paths = std::make_shared<attachment::PathReport>();
 };
 

@@ -90,16 +90,13 @@ void AddAll(const Attachments& attachments, const std::string& network, UsedAddr
 
 void AddUsersOf(const pb::Network& network, const Reader& reader, UsedAddresses& taken) {
   for (const auto& config : network.ipam().configs()) taken.Add(config.gateway());
-  (void)reader.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    for (const auto& vip : static_cast<const pb::Service&>(*message).endpoint().virtual_ips()) {
+  (void)reader.ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
+    for (const auto& vip : service.endpoint().virtual_ips()) {
       if (vip.network_id() == network.id()) taken.Add(vip.addr());
     }
-    return true;
   });
-  (void)reader.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    AddAll(static_cast<const pb::Node&>(*message).attachments(), network.id(), taken);
-    return true;
-  });
+  (void)reader.ForEach<pb::Node>(
+      By::All(), [&](const pb::Node& node) { AddAll(node.attachments(), network.id(), taken); });
   (void)reader.FindTasks(By::All(), [&](const TaskPtr& task) {
     if (task->extras && !IsTerminal(task->status.state)) {
       AddAll(task->extras->networks, network.id(), taken);

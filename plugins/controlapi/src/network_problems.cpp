@@ -118,8 +118,7 @@ void AddFailingPorts(const std::vector<FailingPort>& all, const View& view, Prob
   if (all.empty()) return;
   std::multimap<std::uint32_t, const FailingPort*> by_port;
   for (const FailingPort& one : all) by_port.emplace(one.port, &one);
-  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
+  (void)view.ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
     std::set<std::uint32_t> ports;
     for (const pb::PortConfig& port : service.endpoint().ports())
       ports.insert(port.published_port());

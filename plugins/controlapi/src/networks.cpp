@@ -13,7 +13,7 @@
 #include "registrar.h"
 #include "service/validation.h"
 #include "service_checks.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -24,8 +24,7 @@ using NetworkPtr = std::shared_ptr<const pb::Network>;
 Result<NetworkPtr> FindIngress(const Reader& reader) {
   NetworkPtr found;
   SWARM_RETURN_IF_ERROR(
-      reader.FindMessages(Table::kNetwork, By::All(), [&found](const MessagePtr& message) {
-        auto network = std::static_pointer_cast<const pb::Network>(message);
+      reader.ForEach<pb::Network>(By::All(), [&found](std::shared_ptr<const pb::Network> network) {
         if (IsIngress(*network)) found = std::move(network);
         return found == nullptr;
       }));
@@ -96,12 +95,10 @@ Result<Payload> ListNetworks(const Backend& backend, const pb::ListNetworksReque
 
 Status CheckIngressUnused(const Reader& reader) {
   std::string user;
-  SWARM_RETURN_IF_ERROR(
-      reader.FindMessages(Table::kService, By::All(), [&user](const MessagePtr& message) {
-        const auto& service = static_cast<const pb::Service&>(*message);
-        if (constraint::UsesIngress(service.spec())) user = service.id();
-        return user.empty();
-      }));
+  SWARM_RETURN_IF_ERROR(reader.ForEach<pb::Service>(By::All(), [&user](const pb::Service& service) {
+    if (constraint::UsesIngress(service.spec())) user = service.id();
+    return user.empty();
+  }));
   if (user.empty()) return Status::Ok();
   return Precondition("ingress network cannot be removed because service " + user +
                       " depends on it");
@@ -113,11 +110,11 @@ Status InUse(const std::string& id, const std::string& by) {
 
 Status CheckUnused(const std::string& id, const Reader& reader) {
   std::string user;
-  SWARM_RETURN_IF_ERROR(reader.FindMessages(Table::kService, By::ReferencedNetwork(id),
-                                            [&user](const MessagePtr& message) {
-                                              user = static_cast<const pb::Service&>(*message).id();
-                                              return false;
-                                            }));
+  SWARM_RETURN_IF_ERROR(
+      reader.ForEach<pb::Service>(By::ReferencedNetwork(id), [&user](const pb::Service& service) {
+        user = service.id();
+        return false;
+      }));
   if (!user.empty()) return InUse(id, "service " + user);
   SWARM_RETURN_IF_ERROR(reader.FindTasks(By::ReferencedNetwork(id), [&user](const TaskPtr& task) {
     if (task->desired_state <= pb::COMPLETE && task->status.state <= pb::RUNNING) user = task->id;
@@ -155,10 +152,10 @@ Status Try(const Trial& trial, const pb::CreateNetworkRequest& request) {
 }
 
 void RegisterNetworks(Registrar& registrar) {
-  registrar.Write<pb::CreateNetworkRequest>("CreateNetwork", CreateNetwork);
-  registrar.Read<pb::GetNetworkRequest>("GetNetwork", GetNetwork);
-  registrar.Read<pb::ListNetworksRequest>("ListNetworks", ListNetworks);
-  registrar.Write<pb::RemoveNetworkRequest>("RemoveNetwork", RemoveNetwork);
+  registrar.Write(pb::Control::kCreateNetwork, CreateNetwork);
+  registrar.Read(pb::Control::kGetNetwork, GetNetwork);
+  registrar.Read(pb::Control::kListNetworks, ListNetworks);
+  registrar.Write(pb::Control::kRemoveNetwork, RemoveNetwork);
 }
 
 }  // namespace swarm::controlapi

@@ -10,11 +10,10 @@
 #include "base/host_port.h"
 #include "base/plugin_faults.h"
 #include "base/strings.h"
-#include "conditions/labels.h"
-#include "constraint/availability.h"
+#include "conditions/faults.h"
+#include "conditions/node_status.h"
 #include "kit/text.h"
 #include "plugin_list/plugin_list.h"
-#include "slots/standbys.h"
 #include "swarm/times.h"
 
 namespace swarm::controlapi {
@@ -36,11 +35,9 @@ class NodeReview {
     // nodes are alive, and only live nodes report conditions.
     if (state != pb::NodeStatus::READY) out_->undecided.insert("node/" + node_.id());
     // The leader sets the condition `cloned` itself, so it is valid even if the node is not ready.
-    const auto& engine = node_.description().engine().labels();
-    const auto clone =
-        engine.find(std::string(conditions::kLabelPrefix).append(conditions::kCloned));
-    if (state != pb::NodeStatus::READY && clone != engine.end())
-      AddLabel(clone->first, clone->second);
+    const conditions::Fault cloned{FaultKind::kCondition, std::string(conditions::kCloned)};
+    const std::string& clone = conditions::MessageOf(node_.description(), cloned);
+    if (state != pb::NodeStatus::READY && !clone.empty()) AddFault(cloned, clone);
     // A leader in safe mode accepts no reports, so no restart of the node would help.
     if (state != pb::NodeStatus::READY && facts_.safe_mode) return AddIfUnreachable();
     if (state == pb::NodeStatus::DOWN) return AddDown();
@@ -49,22 +46,20 @@ class NodeReview {
       AddNotReporting();
     AddIfUnreachable();
     AddIfLacksLocalVolumes();
-    std::map<std::string, std::string> labels;
-    if (node_.id() == facts_.node_id) labels = facts_.own_labels;
+    conditions::Faults faults;
+    if (node_.id() == facts_.node_id) faults = facts_.own_faults;
     if (state == pb::NodeStatus::READY) {
-      for (const auto& label : node_.description().engine().labels()) {
-        if (IsAboutFault(label.first)) labels.insert(label);
+      for (const auto kind : {FaultKind::kCondition, FaultKind::kLogged, FaultKind::kOutage}) {
+        for (const auto& [name, text] : conditions::FaultsOf(node_.description(), kind))
+          faults.try_emplace({kind, name}, text);
       }
     }
-    for (const auto& [label, text] : labels) AddLabel(label, text);
+    for (const auto& [fault, text] : faults) AddFault(fault, text);
   }
 
  private:
-  static bool IsAboutFault(std::string_view label) {
-    return label.starts_with(conditions::kLabelPrefix) ||
-           label.starts_with(conditions::kLoggedPrefix) ||
-           label.starts_with(constraint::kUnavailablePrefix);
-  }
+  using FaultKind = conditions::FaultKind;
+
   // Estimates when the node's state changed. The node has no timestamp for that, but is rarely
   // updated for another reason.
   WallTime Since() const { return ToWallTime(node_.meta().updated_at()); }
@@ -86,14 +81,15 @@ class NodeReview {
   }
   void AdviseReconnecting(Problem& problem) const {
     SuggestCommandOnNode(
-        reasons::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
+        conditions::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
         problem);
   }
 
   void AddDown() {
     std::string detail =
         node_.status().message().empty() ? "it has stopped reporting" : node_.status().message();
-    if (facts_.TunnelTo(node_) == LeaderFacts::Tunnel::kAnswers && !reasons::HasMissedMove(node_)) {
+    if (facts_.TunnelTo(node_) == LeaderFacts::Tunnel::kAnswers &&
+        !conditions::HasMissedMove(node_)) {
       detail +=
           ". Its machine answers, so its swarmd is stopped or cannot connect to " + facts_.address;
     }
@@ -106,7 +102,7 @@ class NodeReview {
   void AddNotReporting() {
     Problem& problem =
         Add(ProblemKey("node", node_.id(), "silent"), "has not reported to the leader",
-            reasons::HasMissedMove(node_) ? "the manager's address has changed" : "",
+            conditions::HasMissedMove(node_) ? "the manager's address has changed" : "",
             "has a known state again");
     problem.notify_after = std::chrono::days(1);
     AdviseReconnecting(problem);
@@ -152,22 +148,19 @@ class NodeReview {
     SuggestCommandOnNode(kRestartSwarmd, problem);
   }
 
-  // Adds a problem for an engine label that reports a fault. The label's name is sanitized, because
-  // a node can send any labels.
-  void AddLabel(const std::string& label, const std::string& text) {
+  // The fault's name is sanitized, because a node can send any name.
+  void AddFault(const conditions::Fault& fault, const std::string& text) {
     constexpr std::size_t kLongestName = 40;
-    const std::string name =
-        kit::PrintableLine(label.substr(label.find('.', label.find('.') + 1) + 1), kLongestName);
-    if (label.starts_with(conditions::kLabelPrefix)) {
+    const std::string name = kit::PrintableLine(fault.name, kLongestName);
+    if (fault.kind == FaultKind::kCondition) {
       if (std::ranges::count(conditions::kNames, name) > 0) AddCondition(name, text);
-    } else if (label.starts_with(conditions::kLoggedPrefix) &&
-               name.starts_with(base::kFailedPluginModule)) {
+    } else if (fault.kind == FaultKind::kLogged && name.starts_with(base::kFailedPluginModule)) {
       const std::string plugin = name.substr(base::kFailedPluginModule.size());
       Problem& problem = Add(ProblemKey("node", node_.id(), "plugin-" + plugin),
                              "has a failing plugin", text, "runs its plugin " + plugin + " again");
       problem.urgent = false;
       SuggestCommandOnNode("journalctl --unit swarmd --priority warning --lines 20", problem);
-    } else if (label.starts_with(conditions::kLoggedPrefix)) {
+    } else if (fault.kind == FaultKind::kLogged) {
       Problem& problem = Add(ProblemKey("node", node_.id(), "logged-" + name),
                              "keeps logging a fault", name + ": " + text, "no longer logs a fault");
       problem.urgent = false;

@@ -12,6 +12,7 @@
 #include "peers/peers.h"
 #include "registrar.h"
 #include "swarm/external_log.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -116,10 +117,9 @@ Status CheckDemotion(const pb::Node& node, const Backend& backend, const Members
   std::size_t managers = 0;
   bool among = false;
   SWARM_RETURN_IF_ERROR(
-      reader.FindMessages(Table::kNode, By::Role(pb::MANAGER), [&](const MessagePtr& message) {
+      reader.ForEach<pb::Node>(By::Role(pb::MANAGER), [&](const pb::Node& stored) {
         ++managers;
-        among = among || static_cast<const pb::Node&>(*message).id() == node.id();
-        return true;
+        among = among || stored.id() == node.id();
       }));
   if (managers == 1 && among) {
     return Precondition("attempting to demote the last manager of the swarm");
@@ -192,10 +192,10 @@ void UpdateNode(Call call, std::shared_ptr<const pb::UpdateNodeRequest> request)
 }  // namespace
 
 void RegisterNodes(Registrar& registrar) {
-  registrar.Read<pb::GetNodeRequest>("GetNode", GetNode);
-  registrar.Read<pb::ListNodesRequest>("ListNodes", ListNodes);
-  registrar.Write<pb::UpdateNodeRequest>("UpdateNode", UpdateNode);
-  registrar.Write<pb::RemoveNodeRequest>("RemoveNode", RemoveNode);
+  registrar.Read(pb::Control::kGetNode, GetNode);
+  registrar.Read(pb::Control::kListNodes, ListNodes);
+  registrar.Write(pb::Control::kUpdateNode, UpdateNode);
+  registrar.Write(pb::Control::kRemoveNode, RemoveNode);
 }
 
 }  // namespace swarm::controlapi

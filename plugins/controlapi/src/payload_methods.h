@@ -115,9 +115,8 @@ struct PayloadMethods {
   static Result<std::vector<std::string>> Users(const std::string& id, const Reader& reader) {
     std::vector<std::string> names;
     SWARM_RETURN_IF_ERROR(
-        reader.FindMessages(Table::kService, Kind::Users(id), [&names](const MessagePtr& message) {
-          names.push_back(static_cast<const pb::Service&>(*message).spec().annotations().name());
-          return true;
+        reader.ForEach<pb::Service>(Kind::Users(id), [&names](const pb::Service& service) {
+          names.push_back(service.spec().annotations().name());
         }));
     return names;
   }
@@ -146,12 +145,11 @@ struct PayloadMethods {
   }
 
   static void Register(Registrar& registrar) {
-    const std::string name = Kind::kName;
-    registrar.Write<typename Kind::CreateRequest>("Create" + name, OnCreate);
-    registrar.Read<typename Kind::GetRequest>("Get" + name, OnGet);
-    registrar.Write<typename Kind::UpdateRequest>("Update" + name, OnUpdate);
-    registrar.Read<typename Kind::ListRequest>("List" + name + "s", OnList);
-    registrar.Write<typename Kind::RemoveRequest>("Remove" + name, OnRemove);
+    registrar.Write(Kind::kCreate, OnCreate);
+    registrar.Read(Kind::kGet, OnGet);
+    registrar.Write(Kind::kUpdate, OnUpdate);
+    registrar.Read(Kind::kList, OnList);
+    registrar.Write(Kind::kRemove, OnRemove);
   }
 };
 

@@ -9,6 +9,7 @@
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/task_networks.h"
+#include "swarmd/v1/problems.calls.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -58,20 +59,10 @@ void ProblemService::Start(Function<void(Status)> done) noexcept {
   const auto managers = [this](const CallContextPtr&, const auto& /*request*/, UnaryReply reply) {
     reply(Payload::Of(ListManagers()));
   };
-  Status served =
-      Serve("ListProblems", MakeUnaryHandler<swarmd::v1::ListProblemsRequest>(OnLoop(list)));
-  if (served.ok())
-    served =
-        Serve("ListManagers", MakeUnaryHandler<swarmd::v1::ListManagersRequest>(OnLoop(managers)));
+  Status served = Serve(swarmd::v1::Problems::kListProblems, OnLoop(list));
+  if (served.ok()) served = Serve(swarmd::v1::Problems::kListManagers, OnLoop(managers));
   if (!served.ok()) return done(served);
-  done(Serve("DiscardRecord", MakeUnaryHandler<swarmd::v1::DiscardRecordRequest>(OnLoop(discard))));
-}
-
-Status ProblemService::Serve(const std::string& method, std::shared_ptr<UnaryHandler> handler) {
-  SWARM_ASSIGN_OR_RETURN(
-      registrations_.emplace_back(),
-      host_.router().Register("/swarmd.v1.Problems/" + method, std::move(handler)));
-  return Status::Ok();
+  done(Serve(swarmd::v1::Problems::kDiscardRecord, OnLoop(discard)));
 }
 
 void ProblemService::Stop(Function<void()> done) noexcept {
@@ -151,7 +142,7 @@ LeaderFacts ProblemService::Facts() const {
   const NodeInfo& node = host_.node();
   LeaderFacts facts{node.node_id, node.hostname, node.advertise_address, node.safe_mode};
   if (consensus_ != nullptr) facts.members = consensus_->Members();
-  if (conditions_ != nullptr) facts.own_labels = conditions_->Labels();
+  if (conditions_ != nullptr) facts.own_faults = conditions_->OwnFaults();
   if (paths_ != nullptr) facts.paths = paths_->LastReport();
   return facts;
 }

@@ -15,6 +15,7 @@
 #include "swarm/metrics.h"
 #include "swarm/problems.h"
 #include "swarm/rpc.h"
+#include "swarm/rpc_typed.h"
 #include "swarmd/v1/problems.pb.h"
 
 namespace swarm::controlapi {
@@ -41,7 +42,11 @@ class ProblemService final : public Provides<Problems> {
   auto OnLoop(Fn fn) {
     return Bind(loop_, std::weak_ptr(loop_), std::move(fn));
   }
-  Status Serve(const std::string& method, std::shared_ptr<UnaryHandler> handler);
+  Status Serve(auto method, auto fn) {
+    SWARM_ASSIGN_OR_RETURN(registrations_.emplace_back(),
+                           RegisterMethod(host_.router(), method, std::move(fn)));
+    return Status::Ok();
+  }
   void Watch();
   void Answer();
   void EndAnswer(CheckRunner::Results of_plugins);

@@ -20,9 +20,7 @@ UnaryReply Registrar::Checked(const std::shared_ptr<Backend>& backend,
 }
 
 void Registrar::Add(std::string_view method, std::shared_ptr<UnaryHandler> handler) {
-  std::string name(method);
-  if (!method.starts_with('/')) name = "/docker.swarmkit.v1.Control/" + name;
-  Keep(name, router_.Register(name, std::move(handler)));
+  Keep(method, router_.Register(method, std::move(handler)));
 }
 
 void Registrar::Keep(std::string_view method, Result<std::unique_ptr<Registration>> registration) {

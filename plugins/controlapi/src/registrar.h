@@ -23,41 +23,43 @@ class Registrar {
       : router_(router), backend_(std::move(backend)), gate_(std::move(gate)) {}
 
   // A method about this manager itself, answered on the calling thread.
-  template <class Request>
-  void Here(std::string_view method, Result<Payload> (*fn)(const Backend&, const Request&)) {
-    Add(method, MakeUnaryHandler<Request>(
-                    [fn, backend = backend_, gate = gate_](
-                        CallContextPtr, std::shared_ptr<const Request> request, UnaryReply reply) {
-                      const Gate::Pass pass = Gate::Enter(gate);
-                      if (!pass) return reply(Stopping());
-                      reply(fn(*backend, *request));
-                    }));
+  template <class Request, class Response>
+  void Here(UnaryMethod<Request, Response> method,
+            Result<Payload> (*fn)(const Backend&, const Request&)) {
+    Add(method.path,
+        MakeUnaryHandler<Request>(
+            [fn, backend = backend_, gate = gate_](
+                CallContextPtr, std::shared_ptr<const Request> request, UnaryReply reply) {
+              const Gate::Pass pass = Gate::Enter(gate);
+              if (!pass) return reply(Stopping());
+              reply(fn(*backend, *request));
+            }));
   }
 
   // A method answered from the store. Never with what a later leader has changed already.
-  template <class Request>
-  void Read(std::string_view method, Result<Payload> (*fn)(const Backend&, const Request&)) {
-    ReadWith<Request>(method,
-                      [fn](const Backend& backend, const CallContextPtr&, const auto& request,
-                           UnaryReply reply) { reply(fn(backend, *request)); });
+  template <class Request, class Response>
+  void Read(UnaryMethod<Request, Response> method,
+            Result<Payload> (*fn)(const Backend&, const Request&)) {
+    ReadWith(method, [fn](const Backend& backend, const CallContextPtr&, const auto& request,
+                          UnaryReply reply) { reply(fn(backend, *request)); });
   }
   // The same for an answer that takes a while. `fn` may use the backend until it has replied.
-  template <class Request>
-  void Read(std::string_view method,
+  template <class Request, class Response>
+  void Read(UnaryMethod<Request, Response> method,
             void (*fn)(const Backend&, std::shared_ptr<const Request>, UnaryReply)) {
-    ReadWith<Request>(
-        method, [fn](const Backend& backend, const CallContextPtr&, auto request,
-                     UnaryReply reply) { fn(backend, std::move(request), std::move(reply)); });
+    ReadWith(method, [fn](const Backend& backend, const CallContextPtr&, auto request,
+                          UnaryReply reply) { fn(backend, std::move(request), std::move(reply)); });
   }
   // The same for an answer that depends on the call, which may be null.
-  template <class Request>
-  void Read(std::string_view method, void (*fn)(const Backend&, const CallContextPtr&,
-                                                std::shared_ptr<const Request>, UnaryReply)) {
-    ReadWith<Request>(method, fn);
+  template <class Request, class Response>
+  void Read(UnaryMethod<Request, Response> method,
+            void (*fn)(const Backend&, const CallContextPtr&, std::shared_ptr<const Request>,
+                       UnaryReply)) {
+    ReadWith(method, fn);
   }
   // The same for an answer of many messages. `fn` may use the backend until it returns.
-  template <class Request>
-  void ReadInParts(std::string_view method,
+  template <class Request, class Response>
+  void ReadInParts(ServerStreamMethod<Request, Response> method,
                    void (*fn)(const Backend&, std::shared_ptr<const Request>, ServerStreamPtr)) {
     const auto open = [fn, backend = backend_, gate = gate_](
                           ServerStreamPtr stream, std::shared_ptr<const Request> request) {
@@ -71,13 +73,14 @@ class Registrar {
         fn(*backend, std::move(request), std::move(stream));
       });
     };
-    Keep(method, router_.Register(method, MakeServerStreamHandler<Request>(open)));
+    Keep(method.path, RegisterMethod(router_, method, open));
   }
 
   // A method that writes.
-  template <class Request>
-  void Write(std::string_view method, void (*fn)(Call, std::shared_ptr<const Request>)) {
-    Add(method,
+  template <class Request, class Response>
+  void Write(UnaryMethod<Request, Response> method,
+             void (*fn)(Call, std::shared_ptr<const Request>)) {
+    Add(method.path,
         MakeUnaryHandler<Request>(
             [fn, backend = backend_, gate = gate_](
                 CallContextPtr context, std::shared_ptr<const Request> request, UnaryReply reply) {
@@ -111,9 +114,9 @@ class Registrar {
   // only passed on once it is sure that nobody else leads.
   static UnaryReply Checked(const std::shared_ptr<Backend>& backend,
                             const std::shared_ptr<Gate>& gate, UnaryReply reply);
-  template <class Request, class Fn>
-  void ReadWith(std::string_view method, Fn fn) {
-    Add(method,
+  template <class Request, class Response, class Fn>
+  void ReadWith(UnaryMethod<Request, Response> method, Fn fn) {
+    Add(method.path,
         MakeUnaryHandler<Request>([fn, backend = backend_, gate = gate_](
                                       CallContextPtr call, std::shared_ptr<const Request> request,
                                       UnaryReply reply) {
@@ -133,7 +136,6 @@ class Registrar {
           });
         }));
   }
-  // `method`: of Control, or a full name that begins with "/".
   void Add(std::string_view method, std::shared_ptr<UnaryHandler> handler);
   void Keep(std::string_view method, Result<std::unique_ptr<Registration>> registration);
 

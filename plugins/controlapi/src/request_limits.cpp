@@ -14,6 +14,7 @@
 #include "constraint/spread.h"
 #include "errors.h"
 #include "gotext/gotext.h"
+#include "gotext/runes.h"
 #include "service/limits.h"
 #include "swarm/check.h"
 #include "swarm/times.h"
@@ -157,7 +158,7 @@ std::string CheckBytes(const FieldDescriptor& field, std::string_view bytes) {
   const FieldDescriptor::Type type = field.type();
   if (type == FieldDescriptor::TYPE_MESSAGE) return CheckPart(field, bytes);
   if (type != FieldDescriptor::TYPE_STRING) return "";
-  if (!text::IsUtf8(bytes)) return " is not UTF-8 text";
+  if (!gotext::IsUtf8(bytes)) return " is not UTF-8 text";
   // A missing name passes here, because each method returns SwarmKit's error for it.
   const bool blank = &field == kName && !bytes.empty() && IsBlankText(bytes);
   return blank ? " is blank; choose a name" : "";
@@ -245,11 +246,10 @@ std::string CheckClusterDemand(const Demand& own, const pb::Service* stored, con
   const Demand before = stored != nullptr ? DemandOf(stored->spec(), view) : Demand();
   if (own.tasks <= before.tasks && own.bytes <= before.bytes) return "";
   Demand all{own.tasks - before.tasks, own.bytes - before.bytes};
-  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    const Demand other = DemandOf(static_cast<const pb::Service&>(*message).spec(), view);
+  (void)view.ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
+    const Demand other = DemandOf(service.spec(), view);
     all.tasks += other.tasks;
     all.bytes += other.bytes;
-    return true;
   });
   constexpr std::string_view kAdvice = "scale this service or others down";
   if (all.tasks > kMaxClusterTasks) {

@@ -8,7 +8,7 @@
 #include "filters.h"
 #include "registrar.h"
 #include "swarm/store_errors.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -126,11 +126,11 @@ void RemoveResource(Call call, std::shared_ptr<const pb::RemoveResourceRequest> 
 }  // namespace
 
 void RegisterResources(Registrar& registrar) {
-  registrar.Write<pb::CreateResourceRequest>("CreateResource", CreateResource);
-  registrar.Read<pb::GetResourceRequest>("GetResource", GetResource);
-  registrar.Write<pb::UpdateResourceRequest>("UpdateResource", UpdateResource);
-  registrar.Read<pb::ListResourcesRequest>("ListResources", ListResources);
-  registrar.Write<pb::RemoveResourceRequest>("RemoveResource", RemoveResource);
+  registrar.Write(pb::Control::kCreateResource, CreateResource);
+  registrar.Read(pb::Control::kGetResource, GetResource);
+  registrar.Write(pb::Control::kUpdateResource, UpdateResource);
+  registrar.Read(pb::Control::kListResources, ListResources);
+  registrar.Write(pb::Control::kRemoveResource, RemoveResource);
 }
 
 }  // namespace swarm::controlapi

@@ -7,13 +7,18 @@
 #include "payload_methods.h"
 #include "secret_driver/drivers.h"
 #include "secret_redaction.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
 
 struct SecretKind {
   static constexpr const char* kWord = "secret";
-  static constexpr const char* kName = "Secret";
+  static constexpr auto kCreate = pb::Control::kCreateSecret;
+  static constexpr auto kGet = pb::Control::kGetSecret;
+  static constexpr auto kUpdate = pb::Control::kUpdateSecret;
+  static constexpr auto kList = pb::Control::kListSecrets;
+  static constexpr auto kRemove = pb::Control::kRemoveSecret;
   using Object = pb::Secret;
   using CreateRequest = pb::CreateSecretRequest;
   using GetRequest = pb::GetSecretRequest;

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "base/task_times.h"
+#include "conditions/reboot.h"
+#include "conditions/task_status.h"
 #include "kit/text.h"
+#include "model/service.h"
 #include "problem_listing.h"
-#include "reasons/node_shutdown.h"
-#include "reasons/readiness.h"
-#include "reasons/reasons.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
 #include "task_counts/tally.h"
@@ -57,7 +57,7 @@ TaskPtr ServingInSlot(const Task& failed, const View& view) {
     const bool runs = task->service_id == failed.service_id && task->id != failed.id &&
                       task->status.state == pb::RUNNING && task->desired_state <= pb::RUNNING &&
                       task->status.err.empty() &&
-                      !reasons::AwaitsPort(task->status.state, task->status.message);
+                      !conditions::AwaitsPort(task->status.state, task->status.message);
     const auto node = runs ? view.Get<pb::Node>(task->node_id) : nullptr;
     if (node && node->status().state() != pb::NodeStatus::DOWN) found = task;
     return !found;
@@ -78,7 +78,7 @@ bool HasOpenPorts(const pb::Service& service, const View& view) {
   int read = 0;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     found = task->status.state == pb::RUNNING && task->desired_state == pb::RUNNING &&
-            !reasons::AwaitsPort(task->status.state, task->status.message);
+            !conditions::AwaitsPort(task->status.state, task->status.message);
     return !found && ++read < kTasksRead;
   });
   return found;
@@ -88,10 +88,10 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
   const std::string& error = task.status.err;
   const pb::TaskState state = task.status.state;
   const std::string& name = problem.name;
-  using reasons::DataObstacle;
-  using reasons::TaskReason;
-  const TaskReason reason = reasons::ReasonOfError(error);
-  if (const auto wait = reasons::DataWaitOf(error); wait && state <= pb::STARTING) {
+  using conditions::DataObstacle;
+  using conditions::TaskReason;
+  const TaskReason reason = conditions::ReasonOfError(error);
+  if (const auto wait = conditions::DataWaitOf(error); wait && state <= pb::STARTING) {
     // Suggest the command that the error quotes only if the data's node is drained or paused. The
     // remedies for other obstacles need a file, or give up the data.
     const bool inactive =
@@ -139,13 +139,13 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
   const pb::Service& service = *verdict.service;
   // A running task does not prove that the service serves: the only task of a crash loop runs now
   // and then, and a task with a closed port runs too.
-  const bool closed = reasons::AwaitsPort(task.status.state, task.status.message);
+  const bool closed = conditions::AwaitsPort(task.status.state, task.status.message);
   const TaskPtr serving = ServingInSlot(task, view);
   const bool serves = serving || verdict.counts.outdated > 0 ||
                       (verdict.counts.running > 0 && verdict.counts.wanted > 1 &&
                        (!closed || HasOpenPorts(service, view)));
   problem->severity =
-      serves || task_counts::IsJob(service.spec()) ? Severity::kDegraded : Severity::kOutage;
+      serves || model::Of(service).IsJob() ? Severity::kDegraded : Severity::kOutage;
   problem->since = BeginOfFailures(task, service, view);
   problem->command = NextCommand(service, task, *problem);
   // The task may only be slow to start, and other tasks serve meanwhile.
@@ -171,7 +171,7 @@ TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now) 
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const auto& status = task->status;
     const bool waits = (status.state <= pb::STARTING && !status.err.empty()) ||
-                       reasons::AwaitsPort(status.state, status.message);
+                       conditions::AwaitsPort(status.state, status.message);
     if (waits && task->desired_state <= pb::COMPLETE &&
         BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime)
       found = task;
@@ -190,7 +190,7 @@ std::optional<Downtime> DowntimeOf(const task_counts::Verdict& verdict, const Vi
     const pb::TaskState state = task->status.state;
     if (IsTerminal(state) && (!last_ended || TaskTimestamp(*task) > TaskTimestamp(*last_ended)))
       last_ended = task;
-    if (task_counts::HasFailed(*task) || reasons::EndedWithNode(*task))
+    if (task_counts::HasFailed(*task) || conditions::EndedInReboot(*task))
       last_failure = std::max(last_failure, BoundedWallTime(TaskTimestamp(*task)));
     if (task_counts::IsWaiting(*task) && (!out.next || state > out.next->status.state))
       out.next = task;

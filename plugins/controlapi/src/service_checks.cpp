@@ -89,19 +89,16 @@ Status CheckPortConflicts(const pb::ServiceSpec& spec, std::string_view own_id,
   const PortIndex ours = IndexOfPorts(spec.endpoint());
   if (ours.empty()) return Status::Ok();
   Status conflict;
-  const Status found =
-      view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-        const auto& other = static_cast<const pb::Service&>(*message);
-        for (const auto& [target, number] : mesh::MeshPortsOf(other.endpoint())) {
-          const auto same = ours.find({number, pb::PortConfig::TCP});
-          if (same != ours.end())
-            conflict = Conflict(*same->second, other, "its domain's internal");
-        }
-        if (other.id() == own_id || !conflict.ok()) return conflict.ok();
-        conflict = CheckAgainstAll(ours, other.spec().endpoint().ports(), other);
-        if (conflict.ok()) conflict = CheckAgainstAll(ours, other.endpoint().ports(), other);
-        return conflict.ok();
-      });
+  const Status found = view.ForEach<pb::Service>(By::All(), [&](const pb::Service& other) {
+    for (const auto& [target, number] : mesh::MeshPortsOf(other.endpoint())) {
+      const auto same = ours.find({number, pb::PortConfig::TCP});
+      if (same != ours.end()) conflict = Conflict(*same->second, other, "its domain's internal");
+    }
+    if (other.id() == own_id || !conflict.ok()) return conflict.ok();
+    conflict = CheckAgainstAll(ours, other.spec().endpoint().ports(), other);
+    if (conflict.ok()) conflict = CheckAgainstAll(ours, other.endpoint().ports(), other);
+    return conflict.ok();
+  });
   return found.ok() ? conflict : found;
 }
 
@@ -109,8 +106,8 @@ Status CheckIngressPresent(const pb::ServiceSpec& spec, const Reader& view) {
   if (!constraint::UsesIngress(spec)) return Status::Ok();
   bool present = false;
   SWARM_RETURN_IF_ERROR(
-      view.FindMessages(Table::kNetwork, By::All(), [&present](const MessagePtr& message) {
-        present = IsIngress(static_cast<const pb::Network&>(*message));
+      view.ForEach<pb::Network>(By::All(), [&present](const pb::Network& network) {
+        present = IsIngress(network);
         return !present;
       }));
   if (present) return Status::Ok();

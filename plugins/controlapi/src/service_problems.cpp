@@ -6,10 +6,11 @@
 #include <utility>
 
 #include "access/task_error.h"
+#include "conditions/node_status.h"
 #include "kit/caller.h"
+#include "model/service.h"
 #include "node_problems.h"
 #include "plugin_list/plugin_list.h"
-#include "reasons/readiness.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
 
@@ -68,8 +69,8 @@ Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& unr
   problem.notify_after = std::chrono::minutes(5);
   problem.severity = Severity::kDegraded;
   problem.since = ToWallTime(unreachable_node.meta().updated_at());
-  problem.command =
-      reasons::HasMissedMove(unreachable_node) ? "swarmctl join " + facts.address : kRestartSwarmd;
+  problem.command = conditions::HasMissedMove(unreachable_node) ? "swarmctl join " + facts.address
+                                                                : kRestartSwarmd;
   problem.run_on = unreachable_node.id();
   return problem;
 }
@@ -147,10 +148,9 @@ void AddIfPaused(const Verdict& verdict, WallTime now, ProblemList* out) {
 Problem ProblemOf(const pb::Service& service, std::string key, std::string summary,
                   std::string detail) {
   const pb::Annotations& annotations = service.spec().annotations();
-  Problem out{std::move(key), task_counts::IsJob(service.spec()) ? "Job" : "Service",
-              annotations.name(), std::move(summary), std::move(detail)};
-  const auto stack = annotations.labels().find(access::kStackLabel);
-  if (stack != annotations.labels().end()) out.stack = stack->second;
+  Problem out{std::move(key), model::Of(service).IsJob() ? "Job" : "Service", annotations.name(),
+              std::move(summary), std::move(detail)};
+  out.stack = model::StackOf(service);
   return out;
 }
 
@@ -158,7 +158,7 @@ void FindServiceProblems(const Verdict& verdict, const std::optional<Downtime>& 
                          const View& view, const LeaderFacts& facts, WallTime now,
                          ProblemList* out) {
   const pb::Service& service = *verdict.service;
-  const bool job = task_counts::IsJob(service.spec());
+  const bool job = model::Of(service).IsJob();
   if (verdict.state == State::kFailing && verdict.task) {
     Problem problem = ProblemOf(service, ProblemKey("service", service.id(), "fails"), "is failing",
                                 verdict.reason);
@@ -185,7 +185,7 @@ void FindServiceProblems(const Verdict& verdict, const std::optional<Downtime>& 
     } else if (downtime && (downtime->is_unplanned || downtime->since < now - kSettleTime)) {
       const Task& next = *downtime->next;
       const bool is_checked =
-          next.status.state == pb::STARTING && reasons::HasHealthCheck(*next.spec);
+          next.status.state == pb::STARTING && model::HasHealthCheck(*next.spec);
       Problem problem = ProblemOfWait(service, "has no running task",
                                       is_checked ? "its new task has not passed a health check yet"
                                                  : "its new task has not started yet");

@@ -2,10 +2,12 @@
 
 #include <cmath>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "durations.h"
 #include "errors.h"
+#include "model/option_check.h"
 #include "service/validation.h"
 
 namespace swarm::controlapi {
@@ -53,9 +55,7 @@ Status CheckUpdateConfig(const pb::UpdateConfig& config) {
 
 Status CheckUpdate(const pb::ServiceSpec& spec) {
   if (!spec.has_update()) return Status::Ok();
-  if (spec.has_replicated_job() || spec.has_global_job()) {
-    return Invalid("Jobs may not have an update config");
-  }
+  if (model::Of(spec).IsJob()) return Invalid("Jobs may not have an update config");
   return CheckUpdateConfig(spec.update());
 }
 
@@ -75,6 +75,22 @@ Status CheckEndpoint(const pb::EndpointSpec& endpoint) {
   return Status::Ok();
 }
 
+// Checks the options that need no plugin. A wrong value that another manager has stored must not
+// block a change, so only new values count.
+Status CheckOptions(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
+  Status all = model::OptionCheck(model::Of(spec), "").Finish();
+  if (all.ok() || stored == nullptr) return all;
+  pb::ServiceSpec changed = spec;
+  for (const option::Declaration* one : option::All()) {
+    const std::string* before = model::Of(*stored).TextOf(*one);
+    const std::string* after = model::Of(spec).TextOf(*one);
+    if (before == nullptr || after == nullptr || *before != *after) continue;
+    one->Erase(changed.mutable_annotations()->mutable_labels());
+    one->Erase(changed.mutable_task()->mutable_container()->mutable_labels());
+  }
+  return model::OptionCheck(model::Of(changed), "").Finish();
+}
+
 }  // namespace
 
 Status CheckServiceSpec(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
@@ -82,7 +98,8 @@ Status CheckServiceSpec(const pb::ServiceSpec& spec, const pb::ServiceSpec* stor
   SWARM_RETURN_IF_ERROR(CheckTaskSpec(spec.task(), stored ? &stored->task() : nullptr));
   SWARM_RETURN_IF_ERROR(CheckMode(spec));
   SWARM_RETURN_IF_ERROR(CheckUpdate(spec));
-  return CheckEndpoint(spec.endpoint());
+  SWARM_RETURN_IF_ERROR(CheckEndpoint(spec.endpoint()));
+  return CheckOptions(spec, stored);
 }
 
 }  // namespace swarm::controlapi

@@ -2,6 +2,7 @@
 #include <optional>
 #include <utility>
 
+#include "model/service.h"
 #include "service_methods.h"
 #include "task_counts/tally.h"
 #include "task_counts/verdict.h"
@@ -11,17 +12,15 @@ namespace {
 
 using ServiceStatus = pb::ListServiceStatusesResponse::ServiceStatus;
 
-bool IsGlobal(const pb::ServiceSpec& spec) { return spec.has_global() || spec.has_global_job(); }
-
 std::uint64_t Wanted(const pb::ServiceSpec& spec, const task_counts::StatusCounts& counts) {
-  if (IsGlobal(spec)) return counts.wanted;
+  if (model::Of(spec).IsGlobal()) return counts.wanted;
   if (spec.has_replicated()) return spec.replicated().replicas();
   return spec.replicated_job().max_concurrent();
 }
 
 // `service` is null when it is gone; tasks of it may be left.
 void Fill(const pb::Service* service, const task_counts::Tally& tally, ServiceStatus* out) {
-  const bool job = service != nullptr && task_counts::IsJob(service->spec());
+  const bool job = service != nullptr && model::Of(*service).IsJob();
   std::optional<std::uint64_t> iteration;
   if (job) iteration = service->job_status().job_iteration().index();
   const auto counts = tally.OfService(out->service_id()).Statuses(iteration);

@@ -4,9 +4,9 @@
 
 #include "access/checks.h"
 #include "answer.h"
-#include "jobs/scheduled.h"
 #include "kit/caller.h"
 #include "messages.h"
+#include "model/service.h"
 #include "peers/previous_release.h"
 #include "planned_writes.h"
 #include "privileges/grant.h"
@@ -17,7 +17,6 @@
 #include "service_checks.h"
 #include "service_methods.h"
 #include "service_spec.h"
-#include "task_counts/verdict.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -93,7 +92,7 @@ Status RollBack(const Backend& backend, const Reader& reader, pb::Service* servi
   update->set_state(pb::UpdateStatus::ROLLBACK_STARTED);
   update->set_message("manually requested rollback");
   backend.SetNow(update->mutable_started_at());
-  if (!task_counts::IsJob(service->spec())) return Status::Ok();
+  if (!model::Of(*service).IsJob()) return Status::Ok();
   // The new run has the previous version from its first task on.
   update->set_state(pb::UpdateStatus::ROLLBACK_COMPLETED);
   update->set_message("rollback completed");
@@ -117,8 +116,8 @@ void DropLoginOfOtherRegistry(const pb::ServiceSpec& stored, pb::ServiceSpec* sp
 // Docker's clients replace all labels at a deployment, which would turn a migrated process into a
 // container. A request that keeps the migration's mark has removed the executor on purpose.
 void KeepProcess(const pb::ServiceSpec& stored, const CallContext* caller, pb::ServiceSpec* spec) {
-  if (!stored.annotations().labels().contains(peers::kMigratedExecutorLabel) ||
-      spec->annotations().labels().contains(peers::kMigratedExecutorLabel)) {
+  if (!model::Of(stored).Has(option::kExecutorMigrated) ||
+      model::Of(*spec).Has(option::kExecutorMigrated)) {
     return;
   }
   // A grant's rights were checked without the label, so it must not get a new program out of it.
@@ -146,8 +145,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   }
   const bool is_restart =
       service->spec().task().force_update() > stored->spec().task().force_update();
-  if (task_counts::IsJob(service->spec()) &&
-      (is_restart || !jobs::RunsOnlyOnSchedule(service->spec())))
+  if (model::Of(*service).IsJob() && (is_restart || !model::Of(*service).RunsOnlyOnSchedule()))
     BeginRun(backend, service->job_status().job_iteration().index() + 1, service.get());
   SWARM_RETURN_IF_ERROR(CheckIngressPresent(service->spec(), tx));
   SWARM_RETURN_IF_ERROR(

@@ -8,7 +8,7 @@
 #include "access/checks.h"
 #include "answer.h"
 #include "filters.h"
-#include "jobs/scheduled.h"
+#include "model/service.h"
 #include "planned_writes.h"
 #include "registrar.h"
 #include "reviewed_write.h"
@@ -18,8 +18,8 @@
 #include "service_methods.h"
 #include "service_spec.h"
 #include "swarm/store_errors.h"
-#include "swarmkit/v1/control.pb.h"
-#include "task_counts/verdict.h"
+#include "swarmd/v1/labels.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -43,8 +43,8 @@ std::shared_ptr<pb::Service> NewService(const Backend& backend, const std::strin
   service->set_id(id);
   *service->mutable_spec() = spec;
   service->mutable_spec_version();
-  if (task_counts::IsJob(spec)) BeginRun(backend, 0, service.get());
-  if (jobs::RunsOnlyOnSchedule(spec)) service->mutable_job_status()->clear_last_execution();
+  if (model::Of(spec).IsJob()) BeginRun(backend, 0, service.get());
+  if (model::Of(spec).RunsOnlyOnSchedule()) service->mutable_job_status()->clear_last_execution();
   return service;
 }
 
@@ -86,7 +86,7 @@ void AttemptCreation(Call call, std::shared_ptr<const pb::CreateServiceRequest> 
 
 void CreateService(Call call, std::shared_ptr<const pb::CreateServiceRequest> request) {
   const bool dry_run =
-      access::IsCheck("/docker.swarmkit.v1.Control/CreateService", Payload::FromMessage(request));
+      access::IsCheck(pb::Control::kCreateService.path, Payload::FromMessage(request));
   WriteReviewed(std::move(call), dry_run, [request](Call attempt, ReviewPtr review) {
     AttemptCreation(std::move(attempt), request, std::move(review));
   });
@@ -166,13 +166,13 @@ Status Try(const Trial& trial, const pb::RemoveServiceRequest& request) {
 }
 
 void RegisterServices(Registrar& registrar) {
-  registrar.Write<pb::CreateServiceRequest>("CreateService", CreateService);
-  registrar.Read<pb::GetServiceRequest>("GetService", GetService);
-  registrar.Write<pb::UpdateServiceRequest>("UpdateService", UpdateService);
-  registrar.Write<pb::RemoveServiceRequest>("RemoveService", RemoveService);
-  registrar.Read<pb::ListServicesRequest>("ListServices", ListServices);
-  registrar.Read<pb::ListServiceStatusesRequest>("ListServiceStatuses", ListServiceStatuses);
-  registrar.Read<swarmd::v1::ListLabelsRequest>(services::kListLabels, ListLabels);
+  registrar.Write(pb::Control::kCreateService, CreateService);
+  registrar.Read(pb::Control::kGetService, GetService);
+  registrar.Write(pb::Control::kUpdateService, UpdateService);
+  registrar.Write(pb::Control::kRemoveService, RemoveService);
+  registrar.Read(pb::Control::kListServices, ListServices);
+  registrar.Read(pb::Control::kListServiceStatuses, ListServiceStatuses);
+  registrar.Read(swarmd::v1::Labels::kListLabels, ListLabels);
 }
 
 }  // namespace swarm::controlapi

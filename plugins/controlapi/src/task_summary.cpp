@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cron/next_run.h"
-#include "kit/caller.h"
+#include "model/service.h"
 #include "service_methods.h"
 #include "task_counts/spread_warning.h"
 #include "task_counts/tally.h"
@@ -103,11 +103,8 @@ void SetVerdict(const task_counts::Verdict& verdict, const Tally& tally,
 void SetCounts(const pb::Service* service, const Tally& tally, swarmd::v1::ServiceTaskCounts* row) {
   std::optional<std::uint64_t> iteration;
   if (service != nullptr) {
-    const auto& labels = service->spec().annotations().labels();
-    const auto stack = labels.find(access::kStackLabel);
-    if (stack != labels.end()) row->set_stack(stack->second);
-    if (task_counts::IsJob(service->spec()))
-      iteration = service->job_status().job_iteration().index();
+    row->set_stack(model::StackOf(*service));
+    if (model::Of(*service).IsJob()) iteration = service->job_status().job_iteration().index();
   }
   const task_counts::ServiceTasks& tasks = tally.OfService(row->service_id());
   const task_counts::StatusCounts counts = tasks.Statuses(iteration);
@@ -122,8 +119,8 @@ std::set<std::string> ServicesAskedFor(const swarmd::v1::GetTaskSummaryRequest& 
   std::set<std::string> ids(request.service_ids().begin(), request.service_ids().end());
   if (!ids.empty()) return ids;
   for (std::string& id : tally.Services()) ids.insert(std::move(id));
-  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& service) {
-    if (request.verdicts()) ids.insert(static_cast<const pb::Service&>(*service).id());
+  (void)view.ForEach<pb::Service>(By::All(), [&](const pb::Service& stored) {
+    if (request.verdicts()) ids.insert(stored.id());
     return request.verdicts();
   });
   return ids;
@@ -144,14 +141,13 @@ Summary Summarise(const swarmd::v1::GetTaskSummaryRequest& request, const Tally&
                  row->mutable_verdict());
   }
   if (request.nodes()) {
-    (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& node) {
-      const std::string& id = static_cast<const pb::Node&>(*node).id();
+    (void)view.ForEach<pb::Node>(By::All(), [&](const pb::Node& stored) {
+      const std::string& id = stored.id();
       if (const std::uint64_t running = tally.running().OnNode(id); running > 0) {
         auto* row = out.add_nodes();
         row->set_node_id(id);
         row->set_running(running);
       }
-      return true;
     });
   }
   TaskSample(view, request.sample_size(), &out).Fill(tally);

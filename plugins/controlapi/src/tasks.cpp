@@ -9,8 +9,8 @@
 #include "base/long_lists.h"
 #include "registrar.h"
 #include "swarm/store_errors.h"
-#include "swarmd/v1/task_lists.pb.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmd/v1/task_lists.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "task_counts/tally.h"
 #include "task_summary.h"
 
@@ -96,14 +96,12 @@ void RemoveTask(Call call, std::shared_ptr<const pb::RemoveTaskRequest> request)
 }  // namespace
 
 void RegisterTasks(Registrar& registrar) {
-  registrar.Read<pb::GetTaskRequest>("GetTask", GetTask);
-  registrar.Read<pb::ListTasksRequest>("ListTasks", ListTasks);
-  registrar.ReadInParts<pb::ListTasksRequest>(base::kListTasksInParts, ListTasksInParts);
-  registrar.Read<ContainerRequest>("/swarmd.v1.TaskLists/ListTasksOfContainer",
-                                   ListTasksOfContainer);
-  registrar.Read<swarmd::v1::GetTaskSummaryRequest>("/swarmd.v1.TaskLists/GetTaskSummary",
-                                                    GetTaskSummary);
-  registrar.Write<pb::RemoveTaskRequest>("RemoveTask", RemoveTask);
+  registrar.Read(pb::Control::kGetTask, GetTask);
+  registrar.Read(pb::Control::kListTasks, ListTasks);
+  registrar.ReadInParts(swarmd::v1::TaskLists::kListTasksInParts, ListTasksInParts);
+  registrar.Read(swarmd::v1::TaskLists::kListTasksOfContainer, ListTasksOfContainer);
+  registrar.Read(swarmd::v1::TaskLists::kGetTaskSummary, GetTaskSummary);
+  registrar.Write(pb::Control::kRemoveTask, RemoveTask);
 }
 
 }  // namespace swarm::controlapi

@@ -12,7 +12,7 @@
 #include "generation/volumes.h"
 #include "messages.h"
 #include "registrar.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -171,11 +171,11 @@ void RemoveVolume(Call call, std::shared_ptr<const pb::RemoveVolumeRequest> requ
 }  // namespace
 
 void RegisterVolumes(Registrar& registrar) {
-  registrar.Write<pb::CreateVolumeRequest>("CreateVolume", CreateVolume);
-  registrar.Read<pb::GetVolumeRequest>("GetVolume", GetVolume);
-  registrar.Write<pb::UpdateVolumeRequest>("UpdateVolume", UpdateVolume);
-  registrar.Read<pb::ListVolumesRequest>("ListVolumes", ListVolumes);
-  registrar.Write<pb::RemoveVolumeRequest>("RemoveVolume", RemoveVolume);
+  registrar.Write(pb::Control::kCreateVolume, CreateVolume);
+  registrar.Read(pb::Control::kGetVolume, GetVolume);
+  registrar.Write(pb::Control::kUpdateVolume, UpdateVolume);
+  registrar.Read(pb::Control::kListVolumes, ListVolumes);
+  registrar.Write(pb::Control::kRemoveVolume, RemoveVolume);
 }
 
 }  // namespace swarm::controlapi

@@ -6,6 +6,7 @@
 
 #include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
+#include "swarmkit/v1/watch.calls.h"
 #include "watcher.h"
 
 namespace swarm::controlapi {
@@ -73,14 +74,13 @@ WatchApi::WatchApi(Router& router, Store& store, Consensus* consensus, Runtime& 
 WatchApi::~WatchApi() { loop_->Stop(); }
 
 void WatchApi::Start(Function<void(Status)> done) noexcept {
-  auto registration = router_.Register(
-      "/docker.swarmkit.v1.Watch/Watch",
-      MakeServerStreamHandler<pb::WatchRequest>(
-          Bind(loop_, std::weak_ptr(clients_),
-               [clients = clients_.get()](const ServerStreamPtr& stream,
-                                          const std::shared_ptr<const pb::WatchRequest>& request) {
-                 clients->Add(stream, *request);
-               })));
+  auto registration = RegisterMethod(
+      router_, pb::Watch::kWatch,
+      Bind(loop_, std::weak_ptr(clients_),
+           [clients = clients_.get()](const ServerStreamPtr& stream,
+                                      const std::shared_ptr<const pb::WatchRequest>& request) {
+             clients->Add(stream, *request);
+           }));
   if (!registration.ok()) return done(registration.status());
   registration_ = std::move(*registration);
   done(Status::Ok());

@@ -106,7 +106,8 @@ TEST_F(AdmissionTest, AValidationAlsoAsksTheAdmissionPlugins) {
   validation::Write& write = *request.add_writes();
   write.set_id("new web");
   *write.mutable_create_service()->mutable_spec() = WithImage("bad");
-  const auto answer = Call<validation::Response>(validation::kValidateDeployment, request).value();
+  const auto answer =
+      Call<validation::Response>("/swarmd.v1.Deployments/ValidateDeployment", request).value();
   ASSERT_EQ(answer.refusals_size(), 1);
   EXPECT_EQ(validation::StatusOf(answer.refusals(0)), kRefused);
 }
@@ -120,13 +121,13 @@ TEST_F(AdmissionTest, AMigratedProcessKeepsItsExecutorIfAClientReplacesAllLabels
   const auto executor_after = [&](const pb::ServiceSpec& wanted) {
     pb::ServiceSpec spec = command(wanted.annotations().name(), "old");
     (*spec.mutable_annotations()->mutable_labels())["swarm.executor"] = "process";
-    (*spec.mutable_annotations()->mutable_labels())[peers::kMigratedExecutorLabel] = "true";
+    (*spec.mutable_annotations()->mutable_labels())["swarm.executor.migrated"] = "true";
     const auto labels = Update(Create(spec).value(), wanted).value().spec().annotations().labels();
     return labels.contains("swarm.executor") ? labels.at("swarm.executor") : "";
   };
   EXPECT_EQ(executor_after(command("changed", "new")), "process");
   pb::ServiceSpec removed = command("removed", "old");
-  (*removed.mutable_annotations()->mutable_labels())[peers::kMigratedExecutorLabel] = "true";
+  (*removed.mutable_annotations()->mutable_labels())["swarm.executor.migrated"] = "true";
   EXPECT_EQ(executor_after(removed), "");
 
   caller_ = std::make_shared<fakes::RemoteCall>();  // no admin
@@ -152,7 +153,8 @@ TEST_F(AdmissionTest, ListsTheLabelsOfPlugins) {
   context_.Provide<KnownLabels>(KnownLabels::kRole, *static_cast<KnownLabels*>(plugin->role()));
   Restart();
   const auto known =
-      Call<services::LabelList>(services::kListLabels, swarmd::v1::ListLabelsRequest()).value();
+      Call<services::LabelList>("/swarmd.v1.Labels/ListLabels", swarmd::v1::ListLabelsRequest())
+          .value();
   ASSERT_EQ(known.labels_size(), services::LabelsWithoutPlugins().labels_size() + 1);
   EXPECT_EQ(known.labels().rbegin()->ShortDebugString(), "key: \"swarm.rack\" place: NODE");
 }

@@ -5,9 +5,7 @@
 
 #include "api_fixture.h"
 #include "blacklist.h"
-#include "consensus/timing_label.h"
-#include "peers/peers.h"
-#include "peers/previous_release.h"
+#include "conditions/cluster_notes.h"
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
 
@@ -178,7 +176,7 @@ TEST_F(ClusterUpdateTest, RefusesRootsThatAreNone) {
 // Pinned by SwarmKit: an update with a version that is over.
 // Managers agree by this label on how they time elections.
 TEST_F(ClusterUpdateTest, TheManagersLabelIsNeitherDroppedNorForged) {
-  const std::string key(consensus::kTimingLabel);
+  const std::string key("swarm.raft.timing");
   const auto labels = [this] {
     return Stored<pb::Cluster>("cluster")->spec().annotations().labels();
   };
@@ -306,7 +304,7 @@ class ClusterLabelsTest : public ClusterUpdateTest {
 
 TEST_F(ClusterLabelsTest, AClientCannotMarkTheClusterAsMigrated) {
   pb::Cluster marked = *Stored<pb::Cluster>("cluster");
-  peers::MarkCluster(&marked);
+  conditions::MarkMigrated(&marked);
   auto request = Request();
   *request.mutable_spec() = marked.spec();
   EXPECT_TRUE(Update(request).ok());
@@ -315,11 +313,11 @@ TEST_F(ClusterLabelsTest, AClientCannotMarkTheClusterAsMigrated) {
 
 TEST_F(ClusterLabelsTest, AClientCannotChangeOrRemoveTheMarks) {
   pb::Cluster marked = *Stored<pb::Cluster>("cluster");
-  peers::MarkCluster(&marked);
+  conditions::MarkMigrated(&marked);
   Write([&](Transaction& tx) { return tx.Update(std::make_shared<pb::Cluster>(marked)); });
-  for (const char* key : {peers::kVersionLabel, peers::kDefaultsLabel, "team"}) {
+  for (const char* key : {"swarm.version", "swarm.defaults", "team"}) {
     EXPECT_TRUE(SetLabel(key, "1").ok()) << key;
-    EXPECT_TRUE(peers::IsMarked(*Stored<pb::Cluster>("cluster"))) << key;
+    EXPECT_TRUE(conditions::IsMigrated(*Stored<pb::Cluster>("cluster"))) << key;
   }
   EXPECT_EQ(StoredLabels().at("team"), "1");
 }
@@ -347,7 +345,7 @@ TEST_F(ClusterLabelsTest, EncryptionNeedsAbleNodesAndEndsOnlyOnRequest) {
 TEST_F(ClusterLabelsTest, AnotherNetworkPluginPreventsEncryption) {
   pb::Node node = NodeWithOverlays("other");
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
-  labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
+  labels["swarm.agent-version"] = "0.6.0";
   Put(node);
   EXPECT_THAT(SetLabel("swarm.encrypt", "true").message(),
               ::testing::HasSubstr("its network plugin is not network-overlay"));

@@ -40,7 +40,7 @@ class DeploymentsTest : public ApiTest {
   // Returns "INDEX MESSAGE" for each refusal, or the error of the call.
   std::vector<std::string> Refusals(const std::string& writes) {
     const Index before = store_.Read()->index();
-    const auto answer = Call<validation::Response>(validation::kValidateDeployment,
+    const auto answer = Call<validation::Response>("/swarmd.v1.Deployments/ValidateDeployment",
                                                    Read<validation::Request>(writes));
     EXPECT_EQ(store_.Read()->index(), before);
     if (!answer.ok()) return {answer.status().message()};

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "peers/peers.h"
 #include "plugin_list/plugin_list.h"
 
 namespace swarm::controlapi {
@@ -20,8 +19,8 @@ pb::Node ReadyNode(const std::string& id, pb::NodeRole role, const std::string& 
   node.mutable_status()->set_state(pb::NodeStatus::READY);
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
   if (plugins.empty()) return node;
-  labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
-  labels[plugin_list::kLabel] = plugins;
+  labels["swarm.agent-version"] = "0.6.0";
+  labels["swarm.plugins"] = plugins;
   return node;
 }
 

@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 
 #include "cluster_problems.h"
+#include "conditions/task_status.h"
 #include "fakes/world.h"
-#include "reasons/reasons.h"
 #include "swarm/times.h"
 #include "task_counts/tally.h"
 
@@ -133,7 +133,9 @@ TEST_F(DowntimeTest, LastsThroughAReleaseButNotThroughARecovery) {
 
 TEST_F(DowntimeTest, IsReportedAtOnceAfterAReboot) {
   Put("old", pb::SHUTDOWN);
-  world_.EditTask("old", [](Task& task) { task.status.message = reasons::kNodeShutDownMessage; });
+  world_.EditTask("old", [](Task& task) {
+    task.status.message = conditions::TextOf(conditions::TaskReason::kReboot);
+  });
   Put("new", pb::STARTING);
   EXPECT_EQ(After(0s), kUnhealthy);
 }
@@ -151,8 +153,9 @@ TEST_F(DowntimeTest, IsReportedAtOnceIfAReleaseReplacesAFailedTask) {
 
 TEST_F(DowntimeTest, AnEarlierRebootDoesNotMakeAnUpdateAnOutage) {
   Put("oldest", pb::SHUTDOWN);
-  world_.EditTask("oldest",
-                  [](Task& task) { task.status.message = reasons::kNodeShutDownMessage; });
+  world_.EditTask("oldest", [](Task& task) {
+    task.status.message = conditions::TextOf(conditions::TaskReason::kReboot);
+  });
   Put("old", pb::RUNNING);
   EXPECT_EQ(After(1h), "");
   world_.EditTask("old", [](Task& task) { task.desired_state = pb::SHUTDOWN; });

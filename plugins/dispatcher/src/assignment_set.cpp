@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "constraint/needs.h"
+#include "model/service.h"
 #include "peers/peers.h"
 #include "task_wire/field_writer.h"
 
@@ -138,8 +139,7 @@ void AssignmentSet::ReleaseTask(const Assigned* assigned) {
 void AssignmentSet::CountNameScopes(const Task& task, int change) {
   if (!takes_names_ || !task.extras) return;
   for (const pb::NetworkAttachment& use : task.extras->networks) {
-    const NameScope scope(use.network().id(),
-                          task.service_annotations ? StackOf(*task.service_annotations) : "");
+    const NameScope scope(use.network().id(), model::Of(task).stack());
     const int count = name_scopes_[scope] += change;
     if (count == 0) name_scopes_.erase(scope);
     if (count == 0 || count == change) names_version_ = 0;

@@ -4,16 +4,17 @@
 //
 // An address proves nothing, because it may change or belong to a NAT. So a machine is refused only
 // if another agent has resumed the node's session after that machine asked for a session.
-#include "reasons/clones.h"
 
-#include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "conditions/labels.h"
+#include "conditions/faults.h"
+#include "conditions/node_status.h"
 #include "hub.h"
+#include "model/options.h"
 #include "peers/peers.h"
 
 namespace swarm::dispatcher {
@@ -24,9 +25,6 @@ namespace {
 constexpr Duration kProbeTimeout = std::chrono::seconds(2);
 // A clone that has not asked for this long counts as gone. A refused agent asks again within 8 s.
 constexpr Duration kCloneGoneAfter = std::chrono::seconds(30);
-// A node's label with two addresses, "OLD/NEW": the refused machine at NEW replaces the machine at
-// OLD.
-constexpr char kReplaceMachineLabel[] = "swarm.replace-machine";
 
 // Returns whether the node is a Docker Engine whose agent runs in engine-pool. Such an agent moves
 // between hosts, and the old and new agents may overlap without being clones. All engines of a host
@@ -43,12 +41,12 @@ bool IsHostedEngine(const Reader& store, const std::string& node_id, std::set<st
   return known->contains(node_id);
 }
 
-// Returns the addresses OLD and NEW of kReplaceMachineLabel. Both are empty without the label.
+// Returns the addresses in the node's option "OLD/NEW": the refused machine at NEW replaces the
+// machine at OLD. Both are empty without the option.
 std::pair<std::string, std::string> ReplacementOf(const pb::Node& node) {
-  const auto& labels = node.spec().annotations().labels();
-  const auto label = labels.find(kReplaceMachineLabel);
-  if (label == labels.end()) return {};
-  return absl::StrSplit(label->second, '/');
+  const auto text = option::kReplaceMachine.In(node.spec().annotations());
+  if (!text) return {};
+  return absl::StrSplit(std::string(*text), '/');
 }
 
 }  // namespace
@@ -59,7 +57,7 @@ bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
   const std::string address = AddressOf(*stream->context());
   const std::string& served = node.status().addr();
   const auto [replaced, chosen] = ReplacementOf(node);
-  const bool was_refused = request.session_id() == reasons::kRefusedCloneSession;
+  const bool was_refused = request.session_id() == conditions::RefusedCloneSession();
   // If both machines share one address, the chosen machine can be recognised only once the other
   // machine has gone.
   if (was_refused && !chosen.empty() && address == chosen &&
@@ -111,11 +109,11 @@ void Hub::RefuseClone(const pb::Node& node, ServerStream& stream) {
   const char* cure = node.role() == pb::MANAGER
                          ? "switch the refused machine off, then restart swarmd on the other one"
                          : "run `swarmctl leave` and `swarmctl join` on the refused machine";
-  const std::string message = absl::StrCat(
-      "two machines have the identity of this node: ", served, " is served and ", refused,
-      " is refused. To keep it that way, ", cure,
-      ". To use the refused machine with its own data instead, run `swarmctl node update ",
-      node.id(), " --label-add ", kReplaceMachineLabel, "=", served, "/", refused, "`");
+  const std::string message = fmt::format(
+      "two machines have the identity of this node: {0} is served and {1} is refused. To keep it "
+      "that way, {2}. To use the refused machine with its own data instead, run `swarmctl node "
+      "update {3} --label-add {4}={0}/{1}`",
+      served, refused, cure, node.id(), option::kReplaceMachine.key);
   stream.Finish({Code::kAlreadyExists, message, Cause::kClonedNode});
   // If there are several clones, the condition keeps naming the same clone until it has gone.
   const auto shown = clones_.find(node.id());
@@ -143,7 +141,8 @@ void Hub::ShowClone(const std::string& node_id, const std::string& message) {
     const auto stored = tx.Get<pb::Node>(node_id);
     if (!stored || CloneOf(*stored) == message) return Status::Ok();
     auto node = std::make_shared<pb::Node>(*stored);
-    conditions::SetLabel(conditions::kCloned, message, node->mutable_description());
+    conditions::Set({conditions::FaultKind::kCondition, std::string(conditions::kCloned)}, message,
+                    node->mutable_description());
     return tx.Update(std::move(node));
   };
   const auto written = [this, node_id](const Result<Index>& result) {

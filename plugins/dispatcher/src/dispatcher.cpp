@@ -5,6 +5,7 @@
 #include "hub.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/task_networks.h"
+#include "swarmkit/v1/dispatcher.calls.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -15,32 +16,28 @@ struct Methods {
   std::weak_ptr<Hub> hub;
 
   template <class Request>
-  std::shared_ptr<UnaryHandler> Unary(void (Hub::*method)(const CallContext&, const Request&,
-                                                          UnaryReply)) const {
-    return MakeUnaryHandler<Request>(
-        [weak_loop = weak_loop, hub = hub, method](
-            CallContextPtr context, std::shared_ptr<const Request> request, UnaryReply reply) {
-          const auto home = weak_loop.lock();
-          if (!home) return;
-          home->Post([hub, method, context = std::move(context), request = std::move(request),
-                      reply = std::move(reply)]() mutable {
-            if (auto self = hub.lock()) (*self.*method)(*context, *request, std::move(reply));
-          });
-        });
+  auto Unary(void (Hub::*method)(const CallContext&, const Request&, UnaryReply)) const {
+    return [weak_loop = weak_loop, hub = hub, method](
+               CallContextPtr context, std::shared_ptr<const Request> request, UnaryReply reply) {
+      const auto home = weak_loop.lock();
+      if (!home) return;
+      home->Post([hub, method, context = std::move(context), request = std::move(request),
+                  reply = std::move(reply)]() mutable {
+        if (auto self = hub.lock()) (*self.*method)(*context, *request, std::move(reply));
+      });
+    };
   }
 
   template <class Request>
-  std::shared_ptr<StreamHandler> Stream(void (Hub::*method)(ServerStreamPtr,
-                                                            const Request&)) const {
-    return MakeServerStreamHandler<Request>([weak_loop = weak_loop, hub = hub, method](
-                                                ServerStreamPtr stream,
-                                                std::shared_ptr<const Request> request) {
+  auto Stream(void (Hub::*method)(ServerStreamPtr, const Request&)) const {
+    return [weak_loop = weak_loop, hub = hub, method](ServerStreamPtr stream,
+                                                      std::shared_ptr<const Request> request) {
       const auto home = weak_loop.lock();
       if (!home) return;
       home->Post([hub, method, stream = std::move(stream), request = std::move(request)]() mutable {
         if (auto self = hub.lock()) (*self.*method)(std::move(stream), *request);
       });
-    });
+    };
   }
 };
 
@@ -60,21 +57,20 @@ Dispatcher::~Dispatcher() {
 Status Dispatcher::RegisterMethods() {
   const Methods methods{loop_, hub_};
   Status status;
-  auto add = [&](std::string_view method, auto handler) {
-    auto made = context_.router().Register("/docker.swarmkit.v1.Dispatcher/" + std::string(method),
-                                           std::move(handler));
+  auto add = [&](auto method, auto fn) {
+    auto made = RegisterMethod(context_.router(), method, std::move(fn));
     if (made.ok()) {
       registrations_.push_back(std::move(*made));
     } else if (status.ok()) {
       status = made.status();
     }
   };
-  add("Session", methods.Stream(&Hub::Session));
-  add("Heartbeat", methods.Unary(&Hub::Heartbeat));
-  add("UpdateTaskStatus", methods.Unary(&Hub::UpdateTaskStatus));
-  add("UpdateVolumeStatus", methods.Unary(&Hub::UpdateVolumeStatus));
-  add("Tasks", methods.Stream(&Hub::Tasks));
-  add("Assignments", methods.Stream(&Hub::Assignments));
+  add(pb::Dispatcher::kSession, methods.Stream(&Hub::Session));
+  add(pb::Dispatcher::kHeartbeat, methods.Unary(&Hub::Heartbeat));
+  add(pb::Dispatcher::kUpdateTaskStatus, methods.Unary(&Hub::UpdateTaskStatus));
+  add(pb::Dispatcher::kUpdateVolumeStatus, methods.Unary(&Hub::UpdateVolumeStatus));
+  add(pb::Dispatcher::kTasks, methods.Stream(&Hub::Tasks));
+  add(pb::Dispatcher::kAssignments, methods.Stream(&Hub::Assignments));
   return status;
 }
 

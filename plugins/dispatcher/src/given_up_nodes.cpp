@@ -46,13 +46,11 @@ bool GivenUpNodes::Update(const Reader& store) {
   while (addresses_.size() > kMaxGivenUp) addresses_.pop_front();
   // Drop the addresses that are in use again: a machine that has rejoined is another node at the
   // same address.
-  (void)store.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)store.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     const auto listed = std::ranges::find(addresses_, MachineOf(node));
     if (listed != addresses_.end() &&
         (node.status().state() != pb::NodeStatus::DOWN || HasWantedEndpoints(store, node.id())))
       addresses_.erase(listed);
-    return true;
   });
   const std::string label = base::Join({addresses_.begin(), addresses_.end()}, " ");
   return std::exchange(label_, label) != label;

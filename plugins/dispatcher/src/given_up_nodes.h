@@ -19,7 +19,7 @@ class GivenUpNodes {
   void OnTaskOf(const std::string& node_id) { unchecked_.insert(node_id); }
   // Returns whether the label has changed.
   bool Update(const Reader& store);
-  // Returns the value of slots::kGivenUpLabel.
+  // Returns the value of conditions::NodeFact::kGivenUp.
   const std::string& label() const { return label_; }
 
  private:

@@ -209,7 +209,7 @@ void Hub::OnCommit(const Commit& commit) {
         OnNodeEvent(event);
         break;
       case Table::kService: {
-        const auto& service = static_cast<const pb::Service&>(*event.object);
+        const auto& service = *event.As<pb::Service>();
         event.change == Change::kRemove ? names_.Remove(service.id()) : names_.Set(service);
         break;
       }
@@ -217,7 +217,7 @@ void Hub::OnCommit(const Commit& commit) {
         OnVolumeEvent(event, commit, *view);
         break;
       case Table::kCluster:
-        if (auto& cluster = static_cast<const pb::Cluster&>(*event.object);
+        if (auto& cluster = *event.As<pb::Cluster>();
             event.change != Change::kRemove &&
             cluster.spec().annotations().name() == base::kClusterName) {
           ReadCluster(cluster);
@@ -253,7 +253,7 @@ void Hub::OnTaskEvent(const Event& event, const Commit& commit, const Reader& vi
 }
 
 void Hub::OnNodeEvent(const Event& event) {
-  auto node = std::static_pointer_cast<const pb::Node>(event.object);
+  auto node = event.Shared<pb::Node>();
   given_up_.OnNode(*node, event.change == Change::kRemove);
   if (event.change == Change::kRemove) {
     down_.erase(node->id());
@@ -273,7 +273,7 @@ void Hub::OnNodeEvent(const Event& event) {
 }
 
 void Hub::OnVolumeEvent(const Event& event, const Commit& commit, const Reader& view) {
-  const auto& volume = static_cast<const pb::Volume&>(*event.object);
+  const auto& volume = *event.As<pb::Volume>();
   // A volume that is gone, or no longer names a node, is published nowhere.
   pb::Volume withdrawn;
   withdrawn.set_id(volume.id());
@@ -289,7 +289,7 @@ void Hub::OnVolumeEvent(const Event& event, const Commit& commit, const Reader& 
     }
   };
   bool removed = event.change == Change::kRemove;
-  if (event.old_object) tell(static_cast<const pb::Volume&>(*event.old_object), volume);
+  if (event.old_object) tell(*event.OldAs<pb::Volume>(), volume);
   tell(volume, removed ? withdrawn : volume);
 }
 

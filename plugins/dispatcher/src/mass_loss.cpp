@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "conditions/reboot.h"
 #include "hub.h"
-#include "reasons/node_shutdown.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -45,7 +45,7 @@ bool Hub::IsSilenceUnexplained(const NodeRecord& record) const {
   // because its heartbeat period has a random part.
   const bool awaited_after_restore = record.session_id.empty() && record.deadline > horizon;
   return record.id != parts_.node.node_id && !awaited_after_restore && !record.IsBeingDemoted() &&
-         !reasons::IsShuttingDown(record.node->description());
+         !conditions::IsRebooting(record.node->description());
 }
 
 std::vector<NodeRecord*> Hub::FindMassLoss(

@@ -1,6 +1,7 @@
 #include "name_directory.h"
 
 #include "attachment/service_names.h"
+#include "model/stack.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -19,18 +20,13 @@ void AppendEntries(const std::map<std::string, std::string>& entries, pb::Config
 
 }  // namespace
 
-std::string StackOf(const pb::Annotations& service) {
-  const auto found = service.labels().find("com.docker.stack.namespace");
-  return found == service.labels().end() ? "" : found->second;
-}
-
 void NameDirectory::Set(const pb::Service& service) {
   const pb::Annotations& annotations = service.spec().annotations();
   Entries entries;
   for (const auto& virtual_ip : service.endpoint().virtual_ips()) {
     for (const pb::NetworkAttachmentConfig& use : NetworksIn(service.spec())) {
       if (use.target() != virtual_ip.network_id() || virtual_ip.addr().empty()) continue;
-      entries[{use.target(), StackOf(annotations)}] = attachment::EncodeNamedService(
+      entries[{use.target(), model::StackOf(annotations)}] = attachment::EncodeNamedService(
           {annotations.name(), virtual_ip.addr(), {use.aliases().begin(), use.aliases().end()}});
     }
   }

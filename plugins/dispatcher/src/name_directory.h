@@ -22,8 +22,6 @@ inline constexpr std::size_t kLongestNameList = 32 << 10;
 // The ID of a network, and a stack. Services outside of stacks have the stack "".
 using NameScope = std::pair<std::string, std::string>;
 
-std::string StackOf(const pb::Annotations& service);
-
 class NameDirectory {
  public:
   using List = std::shared_ptr<const pb::Config>;

@@ -3,12 +3,12 @@
 
 #include "backup/restore_record.h"
 #include "base/host_port.h"
+#include "conditions/cluster_notes.h"
+#include "conditions/node_report.h"
+#include "conditions/node_status.h"
+#include "conditions/reboot.h"
 #include "hub.h"
 #include "network_report/encryption.h"
-#include "peers/previous_release.h"
-#include "reasons/node_shutdown.h"
-#include "reasons/reasons.h"
-#include "slots/standbys.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -55,7 +55,7 @@ Duration RestoreGraceLeft(const Reader& store, const pb::Node& node, WallTime no
   if (!restore) return {};
   const bool has_returned =
       node.meta().version().index() > restore->index &&
-      reasons::ReasonOfNode(node) != reasons::NodeReason::kAwaitedAfterRestore;
+      conditions::ReasonOfNode(node) != conditions::NodeReason::kAwaitedAfterRestore;
   return has_returned ? Duration() : grace - std::chrono::abs(now - restore->time);
 }
 
@@ -106,7 +106,7 @@ NodeReport Hub::ConnectedReport(const std::string& node_id) {
   NodeReport report;
   const bool waits = returned_.contains(node_id);
   report.state = waits ? pb::NodeStatus::UNKNOWN : pb::NodeStatus::READY;
-  if (waits) report.message = reasons::kReturnedMessage;
+  if (waits) report.message = conditions::TextOf(conditions::NodeReason::kReturned);
   return report;
 }
 
@@ -223,7 +223,7 @@ void Hub::OnSessionClosed(NodeRecord* record) {
     const auto fired = std::move(record->shutdown_timer);
     const std::string id = record->id;
     // The successors of tasks that are still stopping must wait for them.
-    if (reasons::IsShuttingDown(record->node->description()) && !RunsTasks(id)) {
+    if (conditions::IsRebooting(record->node->description()) && !RunsTasks(id)) {
       MarkDown(id);
     }
   });
@@ -234,11 +234,11 @@ Payload Hub::SessionMessage(const NodeRecord& record) const {
   message.set_session_id(record.session_id);
   if (record.node) {
     *message.mutable_node() = *record.node;
-    peers::MarkNodeCopy(message.mutable_node());
+    conditions::MarkMigrated(message.mutable_node());
     network_report::SetEncryptionSetting(encrypts_, message.mutable_node());
     if (!given_up_.label().empty()) {
-      auto& engine = *message.mutable_node()->mutable_description()->mutable_engine();
-      (*engine.mutable_labels())[slots::kGivenUpLabel] = given_up_.label();
+      conditions::Set(conditions::NodeFact::kGivenUp, given_up_.label(),
+                      message.mutable_node()->mutable_description());
     }
   }
   return Payload::Of(std::move(message));
@@ -280,11 +280,13 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node, bool manager_
   const Duration restored = RestoreGraceLeft(
       *parts_.store.Read(), *node, parts_.runtime.clock().Now(), parts_.options.restore_grace);
   report.message = kLeaderChange;
-  if (manager_moved || reasons::HasMissedMove(*node)) report.message = reasons::kManagerMoved;
-  if (restored > usual) report.message = reasons::kAwaitedAfterRestoreMessage;
+  if (manager_moved || conditions::HasMissedMove(*node))
+    report.message = conditions::TextOf(conditions::NodeReason::kMissedMove);
+  if (restored > usual)
+    report.message = conditions::TextOf(conditions::NodeReason::kAwaitedAfterRestore);
   // The leader before this one was still waiting for the other nodes of a mass loss.
-  if (reasons::ReasonOfNode(*node) == reasons::NodeReason::kReturned) {
-    report.message = reasons::kReturnedMessage;
+  if (conditions::ReasonOfNode(*node) == conditions::NodeReason::kReturned) {
+    report.message = conditions::TextOf(conditions::NodeReason::kReturned);
     mass_lost_.insert(node->id());
   }
   writes_->ReportNode(node->id(), std::move(report));
@@ -351,14 +353,15 @@ void Hub::OnDeadline(const std::string& node_id) {
 
 void Hub::MarkDown(const std::string& node_id) {
   const NodeRecord& record = *nodes_.at(node_id);
-  if (reasons::IsShuttingDown(record.node->description())) {
+  if (conditions::IsRebooting(record.node->description())) {
     parts_.log.Info("A node has shut down", {{"node.id", node_id}});
     ReportDown(node_id, kShutDown, /*is_silent=*/false);
   } else {
     parts_.log.Notice("A node stopped reporting", {{"node.id", node_id}});
-    const std::string_view unheard =
-        reasons::HasMissedMove(*record.node) ? reasons::kManagerMoved : kHeartbeatFailureUnknown;
-    ReportDown(node_id, record.session_id.empty() ? unheard : kHeartbeatFailure);
+    std::string cause(record.session_id.empty() ? kHeartbeatFailureUnknown : kHeartbeatFailure);
+    if (record.session_id.empty() && conditions::HasMissedMove(*record.node))
+      cause = conditions::TextOf(conditions::NodeReason::kMissedMove);
+    ReportDown(node_id, cause);
   }
   silent_.erase(node_id);
   returned_.erase(node_id);
@@ -371,9 +374,9 @@ void Hub::ReportDown(const std::string& node_id, std::string_view message, bool 
   report.state = pb::NodeStatus::DOWN;
   report.message = message;
   if (mass_lost_.contains(node_id)) {
-    report.message += reasons::kMassLossSuffix;
+    report.message = conditions::TextOf(conditions::NodeReason::kMassLoss, message);
   } else if (is_silent) {
-    report.message += reasons::kSilenceSuffix;
+    report.message = conditions::TextOf(conditions::NodeReason::kSilent, message);
   }
   writes_->ReportNode(node_id, std::move(report));
 }

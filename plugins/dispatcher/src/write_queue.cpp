@@ -5,11 +5,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "conditions/labels.h"
-#include "constraint/availability.h"
+#include "conditions/faults.h"
+#include "conditions/node_report.h"
+#include "conditions/task_status.h"
 #include "generation/volumes.h"
-#include "reasons/node_shutdown.h"
-#include "reasons/reasons.h"
 #include "swarm/placement.h"
 #include "swarm/store_errors.h"
 #include "swarm/times.h"
@@ -41,22 +40,19 @@ void Complete(NodeReport older, NodeReport* report) {
   if (!report->description) report->description = std::move(older.description);
 }
 
-std::string ExecutorsOf(const pb::NodeDescription& node) {
-  const auto found = node.engine().labels().find(std::string(kExecutorsLabel));
-  return found == node.engine().labels().end() ? "" : found->second;
+const std::string& ExecutorsOf(const pb::NodeDescription& node) {
+  return conditions::ValueOf(node, conditions::NodeFact::kExecutors);
 }
 
 // An agent that starts while its default executor is unavailable knows nothing of the machine. The
 // node keeps what it offered before, because its tasks would otherwise be rejected as unfit.
 void ApplyDescription(const pb::NodeDescription& reported, pb::NodeDescription* stored) {
-  const bool unknown = !reported.has_platform() && constraint::OutageOf(reported, "");
+  const bool unknown = !reported.has_platform() && conditions::OutageOf(reported, "");
   if (!unknown || !stored->has_platform() || ExecutorsOf(reported) != ExecutorsOf(*stored)) {
     *stored = reported;
     return;
   }
-  constraint::ClearOutages(stored);
-  conditions::ClearLabels(stored);
-  stored->mutable_engine()->mutable_labels()->erase(std::string(reasons::kShuttingDownLabel));
+  conditions::ClearTransient(stored);
   for (const auto& [key, value] : reported.engine().labels()) {
     (*stored->mutable_engine()->mutable_labels())[key] = value;
   }
@@ -66,11 +62,12 @@ void ApplyDescription(const pb::NodeDescription& reported, pb::NodeDescription* 
 
 // Leaves only what the orchestrator needs. False if nothing more was there.
 bool ReduceToState(pb::TaskStatus* status) {
-  if (reasons::ReasonOfError(status->err()) == reasons::TaskReason::kStatusTooLarge) return false;
+  if (conditions::ReasonOfError(status->err()) == conditions::TaskReason::kStatusTooLarge)
+    return false;
   status->clear_message();
   status->clear_runtime_status();
   status->clear_port_status();
-  status->set_err(reasons::kStatusTooLargeError);
+  status->set_err(conditions::TextOf(conditions::TaskReason::kStatusTooLarge));
   return true;
 }
 
@@ -82,9 +79,8 @@ void MoveSome(Map* from, std::size_t most, Map* to) {
 }  // namespace
 
 std::string CloneOf(const pb::Node& node) {
-  const auto& labels = node.description().engine().labels();
-  const auto label = labels.find(std::string(conditions::kLabelPrefix).append(conditions::kCloned));
-  return label == labels.end() ? "" : label->second;
+  return conditions::MessageOf(
+      node.description(), {conditions::FaultKind::kCondition, std::string(conditions::kCloned)});
 }
 
 bool SameReport(const Task& task, const pb::TaskStatus& report) {
@@ -130,7 +126,8 @@ struct WriteQueue::Flight {
     if (!report.address.empty()) status->set_addr(report.address);
     if (report.description) ApplyDescription(*report.description, node->mutable_description());
     if (node->has_description()) {
-      conditions::SetLabel(conditions::kCloned, CloneOf(*stored), node->mutable_description());
+      conditions::Set({conditions::FaultKind::kCondition, std::string(conditions::kCloned)},
+                      CloneOf(*stored), node->mutable_description());
     }
     if (MessageDifferencer::Equals(*node, *stored)) return {};
     return tx.Update(std::move(node));

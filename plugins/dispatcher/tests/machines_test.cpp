@@ -3,10 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "backup/restore_record.h"
-#include "conditions/labels.h"
-#include "peers/peers.h"
-#include "reasons/clones.h"
-#include "reasons/node_shutdown.h"
+#include "conditions/faults.h"
+#include "conditions/node_status.h"
 #include "rig.h"
 #include "slots/standbys.h"
 #include "write_queue.h"
@@ -23,8 +21,8 @@ class MachinesTest : public testing::Test {
     pb::SessionRequest request;
     request.set_session_id(std::string(previous_id));
     auto& labels = *request.mutable_description()->mutable_engine()->mutable_labels();
-    if (runs_swarmd) labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
-    if (shuts_down) labels[std::string(reasons::kShuttingDownLabel)] = "true";
+    if (runs_swarmd) labels["swarm.agent-version"] = "0.6.0";
+    if (shuts_down) labels["swarm.shutting-down"] = "true";
     return rig.Open<pb::SessionMessage>("n1", "Session", request);
   }
   static std::string IdOf(const Stream& stream) { return stream->messages.at(0)->session_id(); }
@@ -97,7 +95,7 @@ TEST_F(MachinesTest, ARefusedCloneStaysRefusedAndShownThroughOutagesAndLeaders) 
       rig.Start();
     }
     for (int i = 0; i < 6; ++i) {
-      ASSERT_TRUE(Open(reasons::kRefusedCloneSession)->end);
+      ASSERT_TRUE(Open(conditions::RefusedCloneSession())->end);
       rig.sim.RunFor(10s);
       ASSERT_THAT(CloneOf(*rig.Stored<pb::Node>("n1")),
                   testing::HasSubstr("swarm.replace-machine="));
@@ -125,14 +123,14 @@ TEST_F(MachinesTest, APersonCanChooseTheRefusedMachine) {
   };
   for (const std::string& other : {here, "10.0.0.7/" + here, std::string("10.0.0.9/10.0.0.8")}) {
     choose("10.0.0.9", other);
-    EXPECT_TRUE(Open(reasons::kRefusedCloneSession)->end) << other;
+    EXPECT_TRUE(Open(conditions::RefusedCloneSession())->end) << other;
   }
   choose("10.0.0.9", "10.0.0.9/" + here);
-  original = Open(reasons::kRefusedCloneSession);
+  original = Open(conditions::RefusedCloneSession());
   EXPECT_FALSE(original->end);
   EXPECT_FALSE(ShowsClone());
   // A further clone behind the chosen address.
-  EXPECT_TRUE(Open(reasons::kRefusedCloneSession)->end);
+  EXPECT_TRUE(Open(conditions::RefusedCloneSession())->end);
 
   // The replaced machine was never refused, and returns while the chosen machine is away.
   original.reset();

@@ -1,19 +1,9 @@
 #include "manager.h"
 
-#include <string>
-
 namespace swarm::dockerapi {
 namespace {
 
 Status ManagerStopped() { return {Code::kUnavailable, "this manager is stopping"}; }
-
-std::string FullMethodName(std::string_view method) {
-  const std::size_t slash = method.find('/');
-  if (slash == 0) return std::string(method);
-  return std::string("/docker.swarmkit.v1.")
-      .append(slash == method.npos ? "Control/" : "")
-      .append(method);
-}
 
 }  // namespace
 
@@ -57,24 +47,14 @@ void Manager::Send(std::string_view method, Payload request, Function<void(Resul
   CallOptions options;
   options.timeout = timeout_;
   options.metadata = caller_;
-  state_->channel->Call(FullMethodName(method), std::move(options), std::move(request),
-                        std::move(done));
+  state_->channel->Call(method, std::move(options), std::move(request), std::move(done));
 }
 
-Result<std::shared_ptr<ClientStream>> Manager::Open(std::string_view method, Payload request,
-                                                    CallOptions options) {
-  SWARM_ASSIGN_OR_RETURN(auto stream, OpenDuplex(method, std::move(request), std::move(options)));
-  stream->CloseSend();
-  return stream;
-}
-
-Result<std::shared_ptr<ClientStream>> Manager::OpenDuplex(std::string_view method, Payload first,
-                                                          CallOptions options) {
+Result<std::shared_ptr<ClientStream>> Manager::OpenPath(std::string_view method,
+                                                        CallOptions options) {
   if (!active()) return ManagerStopped();
   options.metadata.insert(caller_.begin(), caller_.end());
-  auto stream = state_->channel->Open(FullMethodName(method), std::move(options));
-  stream->Send(std::move(first), [](bool) {});
-  return stream;
+  return state_->channel->Open(method, std::move(options));
 }
 
 }  // namespace swarm::dockerapi

@@ -6,11 +6,11 @@
 #include <string_view>
 #include <utility>
 
-#include "coroutines/async.h"
+#include "coroutines/calls.h"
 #include "kit/caller.h"
 #include "swarm/rpc.h"
 #include "swarm/settings.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm {
 class Store;
@@ -20,9 +20,8 @@ namespace swarm::dockerapi {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// `method` is a method of SwarmKit's Control service, "Service/Method" for another SwarmKit
-// service, or a full name that begins with a slash. A call starts at once, and fails with
-// Unavailable while the node is not a manager. Copies refer to the same manager. Threading: [loop].
+// A call starts at once, and fails with Unavailable while the node is not a manager.
+// Copies refer to the same manager. Threading: [loop].
 class Manager {
  public:
   // Returns a Manager that calls the node itself with all rights, whatever the node's role is.
@@ -44,10 +43,11 @@ class Manager {
   Manager As(const access::Caller& caller) const;
   Manager WithTimeout(Duration timeout) const;
 
-  template <class Reply, class Message>
-  Future<Result<std::shared_ptr<const Reply>>> Call(std::string_view method, Message request) {
+  template <class Message, class Reply>
+  Future<Result<std::shared_ptr<const Reply>>> Call(UnaryMethod<Message, Reply> method,
+                                                    std::type_identity_t<Message> request) {
     Future<Result<std::shared_ptr<const Reply>>> reply;
-    Send(method, Payload::Of(std::move(request)),
+    Send(method.path, Payload::Of(std::move(request)),
          [done = reply.Callback()](const Result<Payload>& got) {
            done(got.ok() ? got->As<Reply>() : got.status());
          });
@@ -56,18 +56,24 @@ class Manager {
   // Like Call, but does not parse the reply.
   Future<Result<Payload>> CallEncoded(std::string_view method, Payload request);
   // Like Call, but returns only the status.
-  template <class Message>
-  Future<Status> Run(std::string_view method, Message request) {
-    return RunPayload(method, Payload::Of(std::move(request)));
+  template <class Message, class Reply>
+  Future<Status> Run(UnaryMethod<Message, Reply> method, std::type_identity_t<Message> request) {
+    return RunPayload(method.path, Payload::Of(std::move(request)));
   }
-  // Opens a call with one request and many replies.
-  Result<std::shared_ptr<ClientStream>> Open(std::string_view method, Payload request,
-                                             CallOptions options = {});
-  // Opens a call with many requests, and sends the first.
-  Result<std::shared_ptr<ClientStream>> OpenDuplex(std::string_view method, Payload first,
-                                                   CallOptions options = {});
+  // Opens a call with many replies or many requests, and sends the first request.
+  template <class Message, class Reply, MethodKind kKind>
+  Result<TypedStream<Message, Reply>> Open(RpcMethod<Message, Reply, kKind> method,
+                                           std::type_identity_t<Message> first,
+                                           CallOptions options = {}) {
+    SWARM_ASSIGN_OR_RETURN(auto call, OpenPath(method.path, std::move(options)));
+    TypedStream<Message, Reply> stream(std::move(call));
+    stream.Send(std::move(first));
+    if (!StreamsRequests(kKind)) stream.CloseSend();
+    return stream;
+  }
 
  private:
+  Result<std::shared_ptr<ClientStream>> OpenPath(std::string_view method, CallOptions options);
   Future<Status> RunPayload(std::string_view method, Payload request);
   void Send(std::string_view method, Payload request, Function<void(Result<Payload>)> done);
 

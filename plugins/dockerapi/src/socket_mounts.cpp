@@ -105,7 +105,7 @@ int RenewMount(const std::string& socket, const std::string& process, const Moun
   if (child == 0) {
     _exit(ReplaceMount(mount_namespace.get(), tree.get(), folder.c_str(), &mount.target[name_at]));
   }
-  const std::optional<int> status = base::WaitForChild(child, kRemountTimeout);
+  const std::optional<int> status = base::ChildProcess(child).Wait(kRemountTimeout);
   return status && WIFEXITED(*status) ? WEXITSTATUS(*status) : ETIMEDOUT;
 }
 

@@ -105,9 +105,9 @@ Status CreateNode(Transaction& tx, const std::string& id, const std::string& csr
 Status CheckWorker(const Reader& reader, const std::string& worker) {
   const auto node = reader.Get<pb::Node>(worker);
   if (node && node->role() == pb::WORKER && WorkerMayHostEngines(*node)) return Status::Ok();
-  return {Code::kPermissionDenied, "node " + worker +
-                                       " may not host engines: it is not a worker with the label " +
-                                       std::string(kMayHost) + "=true"};
+  return {Code::kPermissionDenied,
+          "node " + worker +
+              " may not host engines: it is not a worker with the label swarm.engine-host=true"};
 }
 
 Result<RecordPtr> FindClaimed(const Reader& reader, const std::string& worker,

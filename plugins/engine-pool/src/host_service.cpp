@@ -11,7 +11,8 @@
 #include "swarm/files.h"
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmd/v1/engine_hosts.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::engine_pool {
 namespace {
@@ -80,18 +81,18 @@ HostService::~HostService() {
   files_->Stop();
 }
 
-template <class Request>
-void HostService::Serve(const char* method,
+template <class Request, class Response>
+void HostService::Serve(UnaryMethod<Request, Response> method,
                         void (HostService::*handle)(const std::string& worker, const Request&,
                                                     UnaryReply)) {
-  auto handler = MakeUnaryHandler<Request>(context_.Bind(
-      [this, handle](const CallContextPtr& call, const std::shared_ptr<const Request>& request,
-                     UnaryReply reply) {
-        const std::string worker = call->caller() ? call->caller()->node_id : "";
-        const Status may = CheckWorker(*context_.Read(), worker);
-        if (!may.ok()) return reply(may);
-        (this->*handle)(worker, *request, std::move(reply));
-      }));
+  auto handler = context_.Bind([this, handle](const CallContextPtr& call,
+                                              const std::shared_ptr<const Request>& request,
+                                              UnaryReply reply) {
+    const std::string worker = call->caller() ? call->caller()->node_id : "";
+    const Status may = CheckWorker(*context_.Read(), worker);
+    if (!may.ok()) return reply(may);
+    (this->*handle)(worker, *request, std::move(reply));
+  });
   methods_.Add(method, std::move(handler));
 }
 
@@ -99,24 +100,24 @@ void HostService::Begin(const ViewPtr& view) {
   if (const auto all = view->Find<pb::Resource>(By::OfKind(kKind)); all.ok()) {
     for (const auto& record : *all) FollowEngine(*record, false);
   }
-  Serve("Attend", &HostService::Attend);
-  Serve("OfferEngines", &HostService::Offer);
-  Serve("ClaimEngine", &HostService::Claim);
-  Serve("ReportEngine", &HostService::Report);
-  Serve("GetEngineAccess", &HostService::GetAccess);
-  Serve("AdmitEngine", &HostService::Admit);
-  Serve("RetireNode", &HostService::Retire);
-  Serve("GiveUpEngines", &HostService::GiveUp);
+  Serve(own::EngineHosts::kAttend, &HostService::Attend);
+  Serve(own::EngineHosts::kOfferEngines, &HostService::Offer);
+  Serve(own::EngineHosts::kClaimEngine, &HostService::Claim);
+  Serve(own::EngineHosts::kReportEngine, &HostService::Report);
+  Serve(own::EngineHosts::kGetEngineAccess, &HostService::GetAccess);
+  Serve(own::EngineHosts::kAdmitEngine, &HostService::Admit);
+  Serve(own::EngineHosts::kRetireNode, &HostService::Retire);
+  Serve(own::EngineHosts::kGiveUpEngines, &HostService::GiveUp);
   CheckTimeouts();
 }
 
 void HostService::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table == Table::kResource) {
-      const auto& record = static_cast<const pb::Resource&>(*event.object);
+      const auto& record = *event.As<pb::Resource>();
       if (record.kind() == kKind) FollowEngine(record, event.change == Change::kRemove);
     } else if (event.table == Table::kNode) {
-      FollowNode(static_cast<const pb::Node&>(*event.object));
+      FollowNode(*event.As<pb::Node>());
     }
   }
 }
@@ -269,13 +270,12 @@ void HostService::RemoveNode(const std::string& node_id) {
   pb::RemoveNodeRequest remove;
   remove.set_node_id(node_id);
   remove.set_force(true);
-  CallUnary<pb::RemoveNodeResponse>(
-      *manager_, "/docker.swarmkit.v1.Control/RemoveNode", {}, std::move(remove),
-      [logger = context_.logger(), node_id](const auto& removed) {
-        if (removed.ok() || removed.status().code() == Code::kNotFound) return;
-        logger.Warn("the node of a removed engine is still there",
-                    {{"node.id", node_id}, {"error", removed.status().message()}});
-      });
+  CallUnary(*manager_, pb::Control::kRemoveNode, {}, std::move(remove),
+            [logger = context_.logger(), node_id](const auto& removed) {
+              if (removed.ok() || removed.status().code() == Code::kNotFound) return;
+              logger.Warn("the node of a removed engine is still there",
+                          {{"node.id", node_id}, {"error", removed.status().message()}});
+            });
 }
 
 void HostService::GiveUp(const std::string& worker, const own::GiveUpEnginesRequest&,
@@ -342,8 +342,7 @@ void HostService::CheckTimeouts() {
 void HostService::RecordWhyUnclaimed(const pb::Resource& record) {
   const std::string reason =
       "no eligible node has taken over this engine. Such a worker needs the plugin engine-pool in "
-      "its configuration, and the label " +
-      std::string(kMayHost) + "=true";
+      "its configuration, and the label swarm.engine-host=true";
   if (LabelOf(record, kReason) == reason) return;
   context_.Update(
       [id = record.id(), reason](Transaction& tx) -> Status {

@@ -13,6 +13,7 @@
 #include "kit/served_methods.h"
 #include "options.h"
 #include "swarm/component.h"
+#include "swarm/method.h"
 #include "swarm/rpc.h"
 
 namespace swarm::engine_pool {
@@ -42,8 +43,8 @@ class HostService final : public ComponentLogic {
     SteadyTime since;
   };
 
-  template <class Request>
-  void Serve(const char* method,
+  template <class Request, class Response>
+  void Serve(UnaryMethod<Request, Response> method,
              void (HostService::*handle)(const std::string& worker, const Request&, UnaryReply));
   void Attend(const std::string& worker, const own::AttendRequest& request, UnaryReply reply);
   void Offer(const std::string& worker, const own::OfferEnginesRequest& request, UnaryReply reply);
@@ -73,7 +74,7 @@ class HostService final : public ComponentLogic {
   const std::shared_ptr<Loop> files_;  // for reading TLS files
   const std::string epoch_;
   const SteadyTime started_at_;
-  kit::ServedMethods methods_{context_, host_.router(), "swarmd.v1.EngineHosts"};
+  kit::ServedMethods methods_{context_, host_.router()};
   std::unique_ptr<Timer> timeout_timer_;
   std::uint64_t revision_ = 0;                   // the revision of the list of engines
   std::map<std::string, SteadyTime> last_call_;  // when each worker last called, by node ID

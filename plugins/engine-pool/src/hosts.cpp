@@ -5,6 +5,7 @@
 
 #include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::engine_pool {
 namespace {
@@ -41,12 +42,11 @@ void Hosts::PollNodes() {
   for (const auto& [node_id, host] : hosts_) wanted.mutable_filters()->add_id_prefixes(node_id);
   CallOptions options;
   options.timeout = kHostPollInterval;
-  CallUnary<pb::ListNodesResponse>(
-      *manager_, "/docker.swarmkit.v1.Control/ListNodes", std::move(options), std::move(wanted),
-      Bind(std::weak_ptr(loop_), std::weak_ptr(alive_), [this](const auto& listed) {
-        // Without a leader, the state of the hosts is unknown.
-        if (listed.ok()) OnNodes(**listed);
-      }));
+  CallUnary(*manager_, pb::Control::kListNodes, std::move(options), std::move(wanted),
+            Bind(std::weak_ptr(loop_), std::weak_ptr(alive_), [this](const auto& listed) {
+              // Without a leader, the state of the hosts is unknown.
+              if (listed.ok()) OnNodes(**listed);
+            }));
 }
 
 void Hosts::OnNodes(const pb::ListNodesResponse& nodes) {

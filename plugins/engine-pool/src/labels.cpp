@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "model/options.h"
+
 namespace swarm::engine_pool {
 
 std::string LabelOf(const docker::swarmkit::v1::Resource& record, const char* name) {
@@ -46,9 +48,7 @@ void Free(docker::swarmkit::v1::Resource* record) {
 }
 
 bool WorkerMayHostEngines(const docker::swarmkit::v1::Node& node) {
-  const auto& labels = node.spec().annotations().labels();
-  const auto found = labels.find(kMayHost);
-  return found != labels.end() && found->second == "true";
+  return option::kEngineHost.In(node.spec().annotations()).value_or(false);
 }
 
 }  // namespace swarm::engine_pool

@@ -33,9 +33,6 @@ inline constexpr const char* kPending = "pending";
 inline constexpr const char* kReady = "ready";
 inline constexpr const char* kLost = "lost";
 
-// The node label that lets a worker host engines, if its value is "true".
-inline constexpr const char* kMayHost = "swarm.engine-host";
-
 // Returns the label's value, or "" if the record has no such label.
 std::string LabelOf(const docker::swarmkit::v1::Resource& record, const char* name);
 // An empty value removes the label.

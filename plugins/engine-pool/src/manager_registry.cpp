@@ -8,8 +8,8 @@
 #include "swarm/bind.h"
 #include "swarm/ids.h"
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/control.pb.h"
-#include "swarmkit/v1/watch.pb.h"
+#include "swarmkit/v1/control.calls.h"
+#include "swarmkit/v1/watch.calls.h"
 
 namespace swarm::engine_pool {
 namespace {
@@ -35,14 +35,14 @@ ManagerRegistry::ManagerRegistry(Dependencies dependencies, Changed changed)
 
 void ManagerRegistry::Begin() { Watch(); }
 
-template <class Response, class Request>
-void ManagerRegistry::Call(const char* method, Request request, std::function<void(Status)> done) {
+template <class Request, class Response>
+void ManagerRegistry::Call(UnaryMethod<Request, Response> method, Request request,
+                           std::function<void(Status)> done) {
   CallOptions options;
   options.timeout = kControlCallTimeout;
-  CallUnary<Response>(*dependencies_.manager, std::string("/docker.swarmkit.v1.Control/") + method,
-                      std::move(options), std::move(request),
-                      Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
-                           [done = std::move(done)](const auto& reply) { done(reply.status()); }));
+  CallUnary(*dependencies_.manager, method, std::move(options), std::move(request),
+            Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
+                 [done = std::move(done)](const auto& reply) { done(reply.status()); }));
 }
 
 void ManagerRegistry::Watch() {
@@ -52,23 +52,20 @@ void ManagerRegistry::Watch() {
   entry->set_kind(kKind);
   entry->set_action(static_cast<pb::WatchActionKind>(
       pb::WATCH_ACTION_CREATE | pb::WATCH_ACTION_UPDATE | pb::WATCH_ACTION_REMOVE));
-  watch_ = dependencies_.manager->Open("/docker.swarmkit.v1.Watch/Watch", {});
-  watch_->Send(Payload::Of(std::move(request)), [](bool) {});
-  watch_->CloseSend();
+  watch_ = OpenStream(*dependencies_.manager, pb::Watch::kWatch, {}, std::move(request));
   Read();
 }
 
 // Each event only triggers a new listing. There are few engines, and a list cannot miss a change.
 void ManagerRegistry::Read() {
-  watch_->Read(Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
-                    [this](const Result<std::optional<Payload>>& message) {
-                      if (message.ok() && *message) {
-                        ListSoon(kDebounce);
-                        return Read();
-                      }
-                      watch_again_ =
-                          dependencies_.loop->After(kControlRetryDelay, [this] { Watch(); });
-                    }));
+  watch_.Read(
+      Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_), [this](const auto& message) {
+        if (message.ok() && *message) {
+          ListSoon(kDebounce);
+          return Read();
+        }
+        watch_again_ = dependencies_.loop->After(kControlRetryDelay, [this] { Watch(); });
+      }));
 }
 
 void ManagerRegistry::ListSoon(Duration delay) {
@@ -84,23 +81,22 @@ void ManagerRegistry::List() {
   request.mutable_filters()->set_kind(kKind);
   CallOptions options;
   options.timeout = kControlCallTimeout;
-  CallUnary<pb::ListResourcesResponse>(
-      *dependencies_.manager, "/docker.swarmkit.v1.Control/ListResources", std::move(options),
-      std::move(request),
-      Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
-           [this, generation = generation_](const auto& r) {
-             if (!r.ok()) {  // for example, there is no leader
-               return ListSoon(kControlRetryDelay);
-             }
-             // Another list has arrived meanwhile, and this list may be older.
-             if (generation != generation_) return ListSoon(kDebounce);
-             ++generation_;
-             all_.clear();
-             for (const pb::Resource& record : (*r)->resources()) {
-               all_[record.annotations().name()] = record;
-             }
-             OnList();
-           }));
+  CallUnary(*dependencies_.manager, pb::Control::kListResources, std::move(options),
+            std::move(request),
+            Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
+                 [this, generation = generation_](const auto& r) {
+                   if (!r.ok()) {  // for example, there is no leader
+                     return ListSoon(kControlRetryDelay);
+                   }
+                   // Another list has arrived meanwhile, and this list may be older.
+                   if (generation != generation_) return ListSoon(kDebounce);
+                   ++generation_;
+                   all_.clear();
+                   for (const pb::Resource& record : (*r)->resources()) {
+                     all_[record.annotations().name()] = record;
+                   }
+                   OnList();
+                 }));
 }
 
 void ManagerRegistry::OnList() {
@@ -146,21 +142,20 @@ void ManagerRegistry::Add(const std::string& address, const Labels& labels) {
   pb::CreateExtensionRequest kind;
   kind.mutable_annotations()->set_name(kKind);
   kind.set_description(kKindText);
-  Call<pb::CreateExtensionResponse>(
-      "CreateExtension", std::move(kind), [this, address, labels](const Status&) {
-        // Ignore the status: if the kind "engine" is still missing, CreateResource fails too.
-        pb::CreateResourceRequest record;
-        record.set_kind(kKind);
-        record.mutable_annotations()->set_name(address);
-        record.mutable_annotations()->mutable_labels()->insert(labels.begin(), labels.end());
-        Call<pb::CreateResourceResponse>(
-            "CreateResource", std::move(record), [this, address, labels](const Status& status) {
-              adding_.erase(address);
-              if (status.ok() || status.code() == Code::kAlreadyExists) return;
-              adding_[address] = dependencies_.loop->After(
-                  kControlRetryDelay, [this, address, labels] { Add(address, labels); });
-            });
-      });
+  Call(pb::Control::kCreateExtension, std::move(kind), [this, address, labels](const Status&) {
+    // Ignore the status: if the kind "engine" is still missing, CreateResource fails too.
+    pb::CreateResourceRequest record;
+    record.set_kind(kKind);
+    record.mutable_annotations()->set_name(address);
+    record.mutable_annotations()->mutable_labels()->insert(labels.begin(), labels.end());
+    Call(pb::Control::kCreateResource, std::move(record),
+         [this, address, labels](const Status& status) {
+           adding_.erase(address);
+           if (status.ok() || status.code() == Code::kAlreadyExists) return;
+           adding_[address] = dependencies_.loop->After(
+               kControlRetryDelay, [this, address, labels] { Add(address, labels); });
+         });
+  });
 }
 
 void ManagerRegistry::Claim(const std::string& address) {
@@ -177,8 +172,8 @@ void ManagerRegistry::Set(const std::string& address, const Labels& labels) {
   update.set_resource_id(changed.id());
   *update.mutable_resource_version() = changed.meta().version();
   *update.mutable_annotations() = changed.annotations();
-  Call<pb::UpdateResourceResponse>("UpdateResource", std::move(update),
-                                   [this](const Status& status) { ListAgainIfFailed(status); });
+  Call(pb::Control::kUpdateResource, std::move(update),
+       [this](const Status& status) { ListAgainIfFailed(status); });
 }
 
 // Lists again after a failed write. A failed write causes no event, so nothing else would trigger
@@ -196,15 +191,15 @@ void ManagerRegistry::Remove(const std::string& address) {
   if (record == all_.end()) return;
   pb::RemoveResourceRequest remove;
   remove.set_resource_id(record->second.id());
-  Call<pb::RemoveResourceResponse>("RemoveResource", std::move(remove),
-                                   [this](const Status& status) { ListAgainIfFailed(status); });
+  Call(pb::Control::kRemoveResource, std::move(remove),
+       [this](const Status& status) { ListAgainIfFailed(status); });
 }
 
 void ManagerRegistry::RemoveNode(const std::string& node_id) {
   pb::RemoveNodeRequest remove;
   remove.set_node_id(node_id);
   remove.set_force(true);
-  Call<pb::RemoveNodeResponse>("RemoveNode", std::move(remove), [this, node_id](const Status& s) {
+  Call(pb::Control::kRemoveNode, std::move(remove), [this, node_id](const Status& s) {
     if (s.ok() || s.code() == Code::kNotFound) return;
     dependencies_.logger.Warn("the node of a removed engine is still there",
                               {{"node.id", node_id}, {"error", s.message()}});
@@ -223,9 +218,8 @@ void ManagerRegistry::Admit(const JoinRequest& join, Answer<Admission> done) {
   options.timeout = kControlCallTimeout;
   pb::ListClustersRequest clusters;
   clusters.mutable_filters()->add_names(base::kClusterName);
-  CallUnary<pb::ListClustersResponse>(
-      *dependencies_.manager, "/docker.swarmkit.v1.Control/ListClusters", options,
-      std::move(clusters),
+  CallUnary(
+      *dependencies_.manager, pb::Control::kListClusters, options, std::move(clusters),
       Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
            [node_id = join.node_id, done = std::move(done)](const auto& listed) {
              if (!listed.ok()) return done(listed.status());

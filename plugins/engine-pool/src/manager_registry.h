@@ -11,8 +11,11 @@
 #include "hosts.h"
 #include "labels.h"
 #include "swarm/log.h"
+#include "swarm/method.h"
 #include "swarm/rpc.h"
+#include "swarm/rpc_typed.h"
 #include "swarm/runtime.h"
+#include "swarmkit/v1/watch.calls.h"
 
 namespace swarm::engine_pool {
 
@@ -41,8 +44,9 @@ class ManagerRegistry final : public EngineRegistry {
   void End(Function<void()> done) override { done(); }
 
  private:
-  template <class Response, class Request>
-  void Call(const char* method, Request request, std::function<void(Status)> done);
+  template <class Request, class Response>
+  void Call(UnaryMethod<Request, Response> method, Request request,
+            std::function<void(Status)> done);
   void Watch();
   void Read();
   void ListSoon(Duration delay);
@@ -56,7 +60,7 @@ class ManagerRegistry final : public EngineRegistry {
   const Dependencies dependencies_;
   const Changed changed_;
   Hosts hosts_;
-  std::shared_ptr<ClientStream> watch_;
+  TypedStream<pb::WatchRequest, pb::WatchMessage> watch_;
   std::unique_ptr<Timer> watch_again_;
   std::unique_ptr<Timer> list_again_;
   std::unique_ptr<Timer> retry_;

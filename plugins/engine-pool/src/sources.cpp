@@ -8,6 +8,7 @@
 
 #include "addresses.h"
 #include "base/strings.h"
+#include "base/text_file.h"
 #include "engine_client/address.h"
 #include "swarm/bind.h"
 #include "swarm/files.h"
@@ -21,11 +22,7 @@ constexpr Duration kDnsLookupInterval = std::chrono::seconds(30);
 }  // namespace
 
 Result<Addresses> ReadList(std::string written) {
-  // Addresses are ASCII, so UTF-16 can be read by dropping the byte order mark and the zero bytes.
-  for (const std::string_view mark : {"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}) {
-    if (written.starts_with(mark)) written.erase(0, mark.size());
-  }
-  std::erase(written, '\0');
+  written = base::TextOfFile(written);
   std::string_view text = written;
   std::vector<std::string> entries;
   while (!text.empty()) {

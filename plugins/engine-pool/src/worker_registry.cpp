@@ -9,6 +9,7 @@
 #include "swarm/bind.h"
 #include "swarm/files.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/engine_hosts.calls.h"
 
 namespace swarm::engine_pool {
 namespace {
@@ -68,8 +69,9 @@ Status StoreIdentity(const own::AdmitEngineResponse& admitted, const pki::Privat
 WorkerRegistry::WorkerRegistry(Dependencies dependencies, Changed changed)
     : dependencies_(std::move(dependencies)), changed_(std::move(changed)) {}
 
-template <class Response, class Request, class Done>
-void WorkerRegistry::Call(const char* method, Duration within, Request request, Done done) {
+template <class Request, class Response, class Done>
+void WorkerRegistry::Call(UnaryMethod<Request, Response> method, Duration within, Request request,
+                          Done done) {
   using Reply = Result<std::shared_ptr<const Response>>;
   if (!manager_) manager_ = dependencies_.managers->Select();
   if (!manager_) {
@@ -79,9 +81,8 @@ void WorkerRegistry::Call(const char* method, Duration within, Request request, 
   }
   CallOptions options;
   options.timeout = within;
-  CallUnary<Response>(
-      *manager_, std::string("/swarmd.v1.EngineHosts/") + method, std::move(options),
-      std::move(request),
+  CallUnary(
+      *manager_, method, std::move(options), std::move(request),
       Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
            [this, asked = std::weak_ptr(manager_), done = std::move(done)](const Reply& reply) {
              if (const auto manager = asked.lock()) NoteOutcome(manager, reply.status());
@@ -113,29 +114,28 @@ void WorkerRegistry::Attend() {
   attend_.reset();
   own::AttendRequest request;
   request.set_revision(revision_);
-  Call<own::AttendResponse>(
-      "Attend", kAttendTimeout, std::move(request),
-      [this, asked = revision_, generation = generation_](const auto& response) {
-        const Status& status = response.status();
-        if (std::exchange(logged_error_, status.message()) != status.message() && !status.ok()) {
-          dependencies_.logger.Warn(
-              "the managers do not answer this worker's request to manage Docker Engines",
-              {{"reason", status.message()}});
-        }
-        const bool refused =
-            status.code() == Code::kUnimplemented || status.code() == Code::kPermissionDenied;
-        if (!attend_) {
-          AttendLater(status.ok() ? kAttendInterval
-                      : refused   ? kAttendAfterRefusal
-                                  : kAttendRetryDelay);
-        }
-        if (!response.ok()) return;
-        if (!offered_) SendOffer();
-        // The leader omits the list if its revision equals `asked`, so compare with `asked` and not
-        // with revision_, which may have changed. Also ignore the list if another list has arrived
-        // meanwhile, because this list may be older.
-        if ((*response)->revision() != asked && generation == generation_) OnList(**response);
-      });
+  Call(own::EngineHosts::kAttend, kAttendTimeout, std::move(request),
+       [this, asked = revision_, generation = generation_](const auto& response) {
+         const Status& status = response.status();
+         if (std::exchange(logged_error_, status.message()) != status.message() && !status.ok()) {
+           dependencies_.logger.Warn(
+               "the managers do not answer this worker's request to manage Docker Engines",
+               {{"reason", status.message()}});
+         }
+         const bool refused =
+             status.code() == Code::kUnimplemented || status.code() == Code::kPermissionDenied;
+         if (!attend_) {
+           AttendLater(status.ok() ? kAttendInterval
+                       : refused   ? kAttendAfterRefusal
+                                   : kAttendRetryDelay);
+         }
+         if (!response.ok()) return;
+         if (!offered_) SendOffer();
+         // The leader omits the list if its revision equals `asked`, so compare with `asked` and
+         // not with revision_, which may have changed. Also ignore the list if another list has
+         // arrived meanwhile, because this list may be older.
+         if ((*response)->revision() != asked && generation == generation_) OnList(**response);
+       });
 }
 
 void WorkerRegistry::OnList(const own::AttendResponse& response) {
@@ -160,34 +160,33 @@ void WorkerRegistry::Offer(const Lists& lists, bool complete) {
 
 void WorkerRegistry::SendOffer() {
   offered_ = true;
-  Call<own::OfferEnginesResponse>(
-      "OfferEngines", kLeaderCallTimeout, offer_, [this](const auto& response) {
-        if (!response.ok()) {
-          offered_ = false;  // the offer is resent when the leader answers
-          return;
-        }
-        for (const std::string& address : (*response)->taken()) {
-          dependencies_.logger.Warn(
-              "an engine cannot be a node: an engine of another node has the same socket path. Use "
-              "a link to the socket instead, with a unique path",
-              {{"engine", address}});
-        }
-        AttendLater(kAttendDelayAfterChange);
-      });
+  Call(own::EngineHosts::kOfferEngines, kLeaderCallTimeout, offer_, [this](const auto& response) {
+    if (!response.ok()) {
+      offered_ = false;  // the offer is resent when the leader answers
+      return;
+    }
+    for (const std::string& address : (*response)->taken()) {
+      dependencies_.logger.Warn(
+          "an engine cannot be a node: an engine of another node has the same socket path. Use "
+          "a link to the socket instead, with a unique path",
+          {{"engine", address}});
+    }
+    AttendLater(kAttendDelayAfterChange);
+  });
 }
 
 void WorkerRegistry::Claim(const std::string& address) {
   if (!claiming_.insert(address).second) return;
   own::ClaimEngineRequest request;
   request.set_address(address);
-  Call<own::ClaimEngineResponse>("ClaimEngine", kLeaderCallTimeout, std::move(request),
-                                 [this, address](const auto& response) {
-                                   // Fetch the whole list again, to see whether another node was
-                                   // quicker.
-                                   if (!response.ok()) revision_.clear();
-                                   claiming_.erase(address);
-                                   AttendLater(kAttendDelayAfterChange);
-                                 });
+  Call(own::EngineHosts::kClaimEngine, kLeaderCallTimeout, std::move(request),
+       [this, address](const auto& response) {
+         // Fetch the whole list again, to see whether another node was
+         // quicker.
+         if (!response.ok()) revision_.clear();
+         claiming_.erase(address);
+         AttendLater(kAttendDelayAfterChange);
+       });
 }
 
 void WorkerRegistry::Set(const std::string& address, const Labels& labels) {
@@ -207,43 +206,41 @@ void WorkerRegistry::Set(const std::string& address, const Labels& labels) {
   // be sent again.
   SetLabel(kState, state->second, &record->second);
   SetLabel(kReason, reason->second, &record->second);
-  Call<own::ReportEngineResponse>("ReportEngine", kLeaderCallTimeout, std::move(request),
-                                  [this](const auto& response) {
-                                    // Fetch the whole list again, to see which reports must be
-                                    // repeated.
-                                    if (!response.ok()) revision_.clear();
-                                  });
+  Call(own::EngineHosts::kReportEngine, kLeaderCallTimeout, std::move(request),
+       [this](const auto& response) {
+         // Fetch the whole list again, to see which reports must be
+         // repeated.
+         if (!response.ok()) revision_.clear();
+       });
 }
 
 void WorkerRegistry::RemoveNode(const std::string& node_id) {
   own::RetireNodeRequest request;
   request.set_node_id(node_id);
   // If this call is lost, the leader removes the node a little later.
-  Call<own::RetireNodeResponse>("RetireNode", kLeaderCallTimeout, std::move(request),
-                                [](const auto&) {});
+  Call(own::EngineHosts::kRetireNode, kLeaderCallTimeout, std::move(request), [](const auto&) {});
 }
 
 void WorkerRegistry::GetAccess(const std::string& address, const std::string& claim,
                                Answer<Access> done) {
   own::GetEngineAccessRequest request;
   *request.mutable_engine() = Claimed(address, claim);
-  Call<own::GetEngineAccessResponse>(
-      "GetEngineAccess", kLeaderCallTimeout, std::move(request),
-      [this, claim, done = std::move(done)](const auto& response) {
-        if (!response.ok()) return done(response.status());
-        RunBlocking<Access>(
-            [&files = dependencies_.runtime.files(), own = dependencies_.options.access,
-             from_leader = *response,
-             folder = dependencies_.folder + "/" + claim + "/tls"]() -> Result<Access> {
-              SWARM_ASSIGN_OR_RETURN(Access access,
-                                     WriteCredentialFiles(*from_leader, files, folder));
-              if (own.tls) access.tls = own.tls;
-              access.plain = access.plain || own.plain;
-              for (const auto& [name, value] : own.docker) access.docker[name] = value;
-              return access;
-            },
-            done);
-      });
+  Call(own::EngineHosts::kGetEngineAccess, kLeaderCallTimeout, std::move(request),
+       [this, claim, done = std::move(done)](const auto& response) {
+         if (!response.ok()) return done(response.status());
+         RunBlocking<Access>(
+             [&files = dependencies_.runtime.files(), own = dependencies_.options.access,
+              from_leader = *response,
+              folder = dependencies_.folder + "/" + claim + "/tls"]() -> Result<Access> {
+               SWARM_ASSIGN_OR_RETURN(Access access,
+                                      WriteCredentialFiles(*from_leader, files, folder));
+               if (own.tls) access.tls = own.tls;
+               access.plain = access.plain || own.plain;
+               for (const auto& [name, value] : own.docker) access.docker[name] = value;
+               return access;
+             },
+             done);
+       });
 }
 
 void WorkerRegistry::Admit(const JoinRequest& join, Answer<Admission> done) {
@@ -253,25 +250,23 @@ void WorkerRegistry::Admit(const JoinRequest& join, Answer<Admission> done) {
   *request.mutable_engine() = Claimed(join.address, join.claim);
   request.set_engine_id(join.engine_id);
   if (csr.ok()) request.set_csr(*csr);
-  Call<own::AdmitEngineResponse>(
-      "AdmitEngine", kLeaderCallTimeout, std::move(request),
-      [this, key, folder = join.folder, done = std::move(done)](const auto& response) {
-        if (!key.ok() || !response.ok()) return done(key.ok() ? response.status() : key.status());
-        RunBlocking<Admission>(
-            [&runtime = dependencies_.runtime, key = *key, folder,
-             admitted = *response]() -> Result<Admission> {
-              SWARM_RETURN_IF_ERROR(StoreIdentity(*admitted, key, runtime, folder));
-              return Admission{"", admitted->node_id()};
-            },
-            done);
-      });
+  Call(own::EngineHosts::kAdmitEngine, kLeaderCallTimeout, std::move(request),
+       [this, key, folder = join.folder, done = std::move(done)](const auto& response) {
+         if (!key.ok() || !response.ok()) return done(key.ok() ? response.status() : key.status());
+         RunBlocking<Admission>(
+             [&runtime = dependencies_.runtime, key = *key, folder,
+              admitted = *response]() -> Result<Admission> {
+               SWARM_RETURN_IF_ERROR(StoreIdentity(*admitted, key, runtime, folder));
+               return Admission{"", admitted->node_id()};
+             },
+             done);
+       });
 }
 
 void WorkerRegistry::End(Function<void()> done) {
   attend_.reset();
-  Call<own::GiveUpEnginesResponse>(
-      "GiveUpEngines", kGiveUpTimeout, own::GiveUpEnginesRequest(),
-      [done = std::make_shared<Function<void()>>(std::move(done))](const auto&) { (*done)(); });
+  Call(own::EngineHosts::kGiveUpEngines, kGiveUpTimeout, own::GiveUpEnginesRequest(),
+       [done = std::make_shared<Function<void()>>(std::move(done))](const auto&) { (*done)(); });
 }
 
 }  // namespace swarm::engine_pool

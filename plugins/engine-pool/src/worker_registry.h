@@ -12,6 +12,7 @@
 #include "labels.h"
 #include "swarm/agent.h"
 #include "swarm/log.h"
+#include "swarm/method.h"
 #include "swarm/runtime.h"
 #include "swarmd/v1/engine_hosts.pb.h"
 
@@ -46,8 +47,8 @@ class WorkerRegistry final : public EngineRegistry {
   void End(Function<void()> done) override;
 
  private:
-  template <class Response, class Request, class Done>
-  void Call(const char* method, Duration within, Request request, Done done);
+  template <class Request, class Response, class Done>
+  void Call(UnaryMethod<Request, Response> method, Duration within, Request request, Done done);
   void NoteOutcome(const std::shared_ptr<Channel>& manager, const Status& status);
   void Attend();
   void OnList(const own::AttendResponse& response);

@@ -23,7 +23,8 @@ class HostChangesTest : public testing::Test {
     for (const char* id : {"w1", "w2"}) {
       world_.AddNode(id, [](pb::Node& node) {
         node.set_role(pb::WORKER);
-        (*node.mutable_spec()->mutable_annotations()->mutable_labels())[kMayHost] = "true";
+        (*node.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.engine-host"] =
+            "true";
       });
     }
     world_.AddNode("stranger");

@@ -196,7 +196,8 @@ PoolCluster::PoolCluster(std::uint64_t seed, Counters& counters)
     Node& node = nodes[id] = Node{id, &sim().AddMachine(id)};
     world_.AddNode(id, [&node](pb::Node& object) {
       object.set_role(node.manager() ? pb::MANAGER : pb::WORKER);
-      (*object.mutable_spec()->mutable_annotations()->mutable_labels())[kMayHost] = "true";
+      (*object.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.engine-host"] =
+          "true";
     });
     Start(node);
   }

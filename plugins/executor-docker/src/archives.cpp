@@ -6,8 +6,8 @@
 #include "access.h"
 #include "base/encoding.h"
 #include "base/json.h"
+#include "base/parse_time.h"
 #include "json_read.h"
-#include "log_lines.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -200,7 +200,7 @@ Result<PathInfo> ParsePathDescription(const std::string& text) {
   PathInfo out;
   SetMode(static_cast<std::uint32_t>(Number(At(body, "mode"))), &out);
   out.size = Number(At(body, "size"));
-  out.modified_unix_nanos = ParseTimestamp(Text(At(body, "mtime"))).value_or(0);
+  out.modified_unix_nanos = base::ParseUnixNanos(Text(At(body, "mtime"))).value_or(0);
   out.link_target = Text(At(body, "linkTarget"));
   return out;
 }

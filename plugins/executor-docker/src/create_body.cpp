@@ -6,11 +6,10 @@
 
 #include "attachment/start_gate.h"
 #include "base/strings.h"
-#include "jobs/one_off.h"
+#include "conditions/task_notes.h"
+#include "model/service.h"
 #include "names.h"
 #include "networking.h"
-#include "privileges/network_mode.h"
-#include "slots/hostname.h"
 #include "swarm/times.h"
 
 namespace swarm::executor_docker {
@@ -97,9 +96,10 @@ json HealthCheck(const pb::HealthConfig& health) {
 // On the machine's network, a container has the machine's hostname. A container with the engine's
 // own socket keeps its ID as its hostname, because the engine finds it by no other hostname.
 void AddInheritedHostname(const pb::Task& task, const CreateContext& context, json* body) {
-  const std::string hostname = slots::InheritedHostname(task.annotations());
+  const std::string hostname =
+      conditions::NoteOf(task.annotations(), conditions::SlotNote::kHostname);
   const auto is_socket = [](const pb::Mount& mount) {
-    return privileges::IsDockerSocket(mount.source());
+    return model::IsDockerSocket(mount.source());
   };
   const bool asks_engine = context.docker_socket.empty() &&
                            std::ranges::any_of(task.spec().container().mounts(), is_socket);
@@ -138,11 +138,7 @@ void MoveInterfaceSysctls(const CreateContext& context, json* body) {
 }  // namespace
 
 std::chrono::seconds GraceOf(const pb::Task& task) {
-  constexpr std::chrono::seconds kDefaultGrace(10);
-  const pb::ContainerSpec& spec = task.spec().container();
-  if (!spec.has_stop_grace_period()) return kDefaultGrace;
-  const Duration grace = std::max(ToDuration(spec.stop_grace_period()), Duration::zero());
-  return std::chrono::ceil<std::chrono::seconds>(grace);
+  return std::chrono::ceil<std::chrono::seconds>(model::Of(task).grace());
 }
 
 Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
@@ -166,13 +162,13 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (spec.tty()) body["Tty"] = true;
   if (spec.open_stdin()) body["OpenStdin"] = true;
   // The end of the client's input is that of the command's.
-  if (spec.open_stdin() && jobs::IsOneOff(task)) body["StdinOnce"] = true;
+  if (spec.open_stdin() && model::Of(task).IsOneOff()) body["StdinOnce"] = true;
   if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck());
   AddPorts(task, &body);
   if (context.gate) AddGate(spec, *context.gate, &body);
   const auto networks = context.gate ? context.gate->engine_networks : NetworksOf(task);
   AddFirstNetwork(networks, &body);
-  if (privileges::HasNoNetwork(task.spec())) {
+  if (model::Of(task).HasNoNetwork()) {
     body["HostConfig"]["NetworkMode"] = "none";
   } else if (!context.gate || !networks.empty()) {
     MoveInterfaceSysctls(context, &body);

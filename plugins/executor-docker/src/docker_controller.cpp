@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "jobs/one_off.h"
 #include "log_reader.h"
+#include "model/service.h"
 #include "spec_check.h"
 #include "swarm/bind.h"
 #include "task_io/messages.h"
@@ -80,6 +80,10 @@ void DockerController::SetProgressHandler(Function<void(std::string)> report) no
   Post([this, report = std::move(report)]() mutable { handle_->progress = std::move(report); });
 }
 
+void DockerController::SetHealthExcuse(HealthExcuse is_excused) noexcept {
+  Post([this, is_excused = std::move(is_excused)] { handle_->is_excused = is_excused; });
+}
+
 std::shared_ptr<void> DockerController::Logs(bool follow, std::int64_t tail,
                                              std::int64_t since_unix_nanos,
                                              Function<void(LogLine)> line,
@@ -111,7 +115,7 @@ void DockerController::Exec(ExecOptions options, StreamOpened opened) noexcept {
 
 void DockerController::Attach(TerminalSize size, StreamOpened opened) noexcept {
   Post([this, size, opened = std::move(opened)]() mutable {
-    if (!jobs::IsOneOff(*task_) || handle_->client) return opened(AwaitsNoClient());
+    if (!model::Of(*task_).IsOneOff() || handle_->client) return opened(AwaitsNoClient());
     auto container = core_->Running(*handle_, RunState::kCreated);
     if (!container.ok()) return opened(container.status());
     const pb::ContainerSpec& spec = task_->spec().container();

@@ -5,6 +5,7 @@
 
 #include "core.h"
 #include "swarm/controller_base.h"
+#include "swarm/health_checks.h"
 #include "swarm/progress.h"
 #include "task_io/attachable.h"
 #include "task_io/restartable.h"
@@ -17,6 +18,7 @@ class DockerController final : public ControllerBase,
                                public LogSource,
                                public task_output::RemovesAtStop,
                                public ProgressSource,
+                               public HealthChecker,
                                public TaskExec,
                                public TaskFiles,
                                public TaskPorts,
@@ -34,6 +36,7 @@ class DockerController final : public ControllerBase,
                              Function<void(LogLine)> line,
                              Function<void(Status)> done) noexcept override;
   void SetProgressHandler(Function<void(std::string)> report) noexcept override;
+  void SetHealthExcuse(HealthExcuse is_excused) noexcept override;
   void Exec(ExecOptions options, StreamOpened opened) noexcept override;
   void Attach(TerminalSize size, StreamOpened opened) noexcept override;
   void StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept override;

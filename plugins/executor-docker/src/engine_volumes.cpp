@@ -10,12 +10,18 @@
 #include <utility>
 
 #include "access.h"
+#include "conditions/task_notes.h"
+#include "conditions/volume_notes.h"
 #include "json_read.h"
+#include "model/mount.h"
+#include "model/paths.h"
 #include "names.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::executor_docker {
 namespace {
+
+using conditions::EngineNote;
 
 constexpr Duration kVolumeListTimeout = std::chrono::seconds(10);
 constexpr Duration kWritersTimeout = std::chrono::seconds(2);
@@ -37,7 +43,7 @@ void CopyTexts(const nlohmann::json& object, google::protobuf::Map<std::string, 
 
 // Returns the anonymous volume that a pointer names, or "" if the volume is no pointer.
 std::string StoredIn(const nlohmann::json& described) {
-  const std::string name = Text(At(At(described, "Labels"), kLabelStoredIn));
+  const std::string name = Text(At(At(described, "Labels"), KeyOf(EngineNote::kStoredIn)));
   return IsAnonymousVolume(name) ? name : "";
 }
 
@@ -45,8 +51,8 @@ engine::Request CreationOfVolume(const NodeVolume& volume, const std::string& st
   const std::map<std::string, std::string> options(volume.options().begin(),
                                                    volume.options().end());
   auto labels = volumes::LabelsWithSlot(volume);
-  labels.erase(kLabelStoredIn);
-  if (!stored_in.empty()) labels[kLabelStoredIn] = stored_in;
+  labels.erase(KeyOf(EngineNote::kStoredIn));
+  if (!stored_in.empty()) labels[KeyOf(EngineNote::kStoredIn)] = stored_in;
   return engine::Request::PostJson("/volumes/create",
                                    {{"Name", volume.name()},
                                     {"Driver", volume.driver().empty() ? "local" : volume.driver()},
@@ -59,10 +65,10 @@ std::optional<NodeVolume> SlotVolumeAt(const pb::Task& task, const std::string& 
   if (!target.starts_with('/')) return std::nullopt;
   pb::ContainerSpec spec = task.spec().container();
   volumes::AddImageVolumes({target}, &spec);
-  for (const pb::Mount& mount : spec.mounts()) {
-    if (volumes::CleanPath(mount.target()) == volumes::CleanPath(target) &&
-        mount.source().empty() && volumes::IsPlainVolume(mount))
-      return volumes::VolumeOf(volumes::WithSlotSource(task, mount));
+  for (const model::Mount& mount : model::MountsOf(spec)) {
+    if (mount.target() == model::CleanPath(target) && mount.Is(model::Mount::Kind::kAnonymous) &&
+        mount.IsPlainVolume())
+      return volumes::VolumeOf(volumes::WithSlotSource(task, mount.spec()));
   }
   return std::nullopt;
 }
@@ -73,7 +79,7 @@ std::map<std::string, NodeVolume> AnonymousSlotVolumes(const pb::Task& task,
                                                        const MountedVolumes& mounted) {
   std::map<std::string, NodeVolume> out;
   for (const auto& [name, target] : mounted) {
-    if (!IsAnonymousVolume(name) || !volumes::HasSlotVolumes(task)) continue;
+    if (!IsAnonymousVolume(name) || !conditions::HasSlotVolumes(task)) continue;
     if (auto volume = SlotVolumeAt(task, target)) out[name] = *std::move(volume);
   }
   return out;
@@ -161,11 +167,13 @@ NodeVolume EngineVolumes::Parse(const nlohmann::json& described,
   }
   CopyTexts(At(described, "Options"), volume.mutable_options());
   CopyTexts(At(described, "Labels"), volume.mutable_labels());
-  volume.mutable_labels()->erase(kLabelStoredIn);
+  volume.mutable_labels()->erase(KeyOf(EngineNote::kStoredIn));
   volumes::TakeSlotFromLabels(&volume);
   if (local_ && volume.driver().empty()) {
     const std::string files = Text(At(stored, "Mountpoint"));
-    volume.set_path(volume.options().contains("device") ? volumes::BoundFolder(volume) : files);
+    volume.set_path(volume.options().contains("device")
+                        ? model::BoundFolder(volume.driver(), volume.options())
+                        : files);
     // The engine's CreatedAt changes with each write, so use the birth time of the parent folder.
     // That folder is always local: a network share is mounted only below it.
     struct statx folder{};
@@ -191,7 +199,8 @@ void EngineVolumes::NoteMounts(const std::shared_ptr<const pb::Task>& task) {
   for (const pb::Mount& mount : task->spec().container().mounts()) {
     if (IsAnonymousVolume(mount.source())) mounted_anonymous_volumes_.insert(mount.source());
   }
-  if (volumes::AdoptsSlotVolumes(*task)) holders_[task->id()] = task;
+  if (conditions::SlotVolumesOf(*task) == conditions::SlotVolumes::kAdopt)
+    holders_[task->id()] = task;
 }
 
 void EngineVolumes::NoteContainer(const std::shared_ptr<const pb::Task>& task,
@@ -237,7 +246,8 @@ Async<Result<bool>> EngineVolumes::CreatePointer(NodeVolume volume, std::string 
 
 Async<Result<EngineVolumes::Pointers>> EngineVolumes::AskPointers() {
   engine::Request request = engine::Request::Get("/volumes").Within(kVolumeListTimeout);
-  request.query.emplace_back("filters", engine::Filters({{"label", {kLabelStoredIn}}}));
+  request.query.emplace_back("filters",
+                             engine::Filters({{"label", {KeyOf(EngineNote::kStoredIn)}}}));
   const auto body = co_await AskJson(std::move(request));
   if (!body.ok()) co_return body.status();
   Pointers pointers;

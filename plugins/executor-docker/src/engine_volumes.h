@@ -2,8 +2,8 @@
 // copying volumes work only if the engine is on this machine.
 //
 // An engine can neither rename nor label an existing volume. A slot therefore adopts an anonymous
-// volume (volumes::kAdoptSlotVolumes) through a *pointer*: an empty volume with the slot's name and
-// labels, whose label kLabelStoredIn names the anonymous volume. Only this class sees both.
+// volume (SlotVolumes::kAdopt) through a *pointer*: an empty volume with the slot's name and
+// labels, whose note kStoredIn names the anonymous volume. Only this class sees both.
 // Threading: [loop].
 #pragma once
 

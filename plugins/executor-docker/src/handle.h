@@ -13,6 +13,7 @@
 #include "gate.h"
 #include "inspect.h"
 #include "swarm/executor.h"
+#include "swarm/health_checks.h"
 
 namespace swarm::executor_docker {
 
@@ -62,7 +63,8 @@ struct Handle {
   pb::PortStatus published;
   // The task's error, if it is or was stopped because it was unhealthy.
   std::string unhealthy;
-  // The engine also counts the checks that fail because a snapshot pauses the container.
+  // The engine also counts the failed checks that the agent excuses.
+  HealthExcuse is_excused;
   std::int64_t excused_checks = 0;
   std::int64_t seen_failed_checks = 0;
   // The agent has been told that the engine is away.

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,9 +10,6 @@
 #include "swarm/function.h"
 
 namespace swarm::executor_docker {
-
-// "2026-11-21T05:03:34.641909212Z" or "...+01:00" in nanoseconds since 1970.
-std::optional<std::int64_t> ParseTimestamp(std::string_view text);
 
 // Takes each frame in turn.
 class LogLines {

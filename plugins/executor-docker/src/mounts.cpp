@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "conditions/volume_notes.h"
 #include "create_body.h"
 #include "mount_options/tmpfs.h"
 #include "names.h"
@@ -78,7 +79,7 @@ json DriverConfig(const pb::Driver& driver) {
 json Labels(const pb::Mount::VolumeOptions& options) {
   json labels = json::object();
   for (const auto& [key, value] : options.labels()) labels[key] = value;
-  labels.erase(kLabelStoredIn);
+  labels.erase(conditions::KeyOf(conditions::EngineNote::kStoredIn));
   return labels;
 }
 

@@ -1,5 +1,6 @@
 #include "names.h"
 
+#include "conditions/task_notes.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::executor_docker {
@@ -18,8 +19,7 @@ std::map<std::string, std::string> ContainerLabels(const pb::Task& task) {
   const auto& from_spec = task.spec().container().labels();
   labels.insert(from_spec.begin(), from_spec.end());
   for (const auto& [key, value] : task.annotations().labels()) labels[key] = value;
-  labels.erase(volumes::kSlotVolumesLabel);
-  labels.erase(volumes::kBorrowedLabel);
+  conditions::RemoveExecutorNotes(&labels);
   labels[std::string(kLabelTask)] = "";
   labels[std::string(kLabelTaskId)] = task.id();
   labels[std::string(kLabelTaskName)] = ContainerName(task);

@@ -24,9 +24,6 @@ inline constexpr std::string_view kLabelNetworkId = "com.docker.swarm.network.id
 // Begins the label of a container that names a network which cannot have that label: the cluster's
 // id follows, and the value is the engine's id.
 inline constexpr std::string_view kLabelUnmarkedNetwork = "com.docker.swarm.network.unmarked.";
-// Makes a volume a pointer: its files are in the anonymous volume that the value names. Only the
-// executor may set it. See EngineVolumes.
-inline constexpr const char* kLabelStoredIn = "swarm.stored-in";
 
 // The task's own name, else "<service>.<slot, or node when 0>.<task id>".
 std::string ContainerName(const pb::Task& task);

@@ -1,11 +1,10 @@
 #include "payload.h"
 
-#include <archive.h>
-#include <archive_entry.h>
-
+#include <algorithm>
 #include <cstdlib>
-#include <memory>
 #include <utility>
+
+#include "tar/writer.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -20,17 +19,6 @@ PayloadFile FileOf(const pb::FileTarget& target, std::string_view folder) {
   out.gid = static_cast<std::uint32_t>(std::strtoul(target.gid().c_str(), nullptr, 10));
   out.mode = target.mode() & kPermissionBits;
   return out;
-}
-
-bool AppendFile(const PayloadFile& file, archive* tar) {
-  const std::shared_ptr<archive_entry> entry(archive_entry_new(), archive_entry_free);
-  archive_entry_set_pathname(entry.get(), file.target.substr(1).c_str());
-  archive_entry_set_mode(entry.get(), AE_IFREG | file.mode);
-  archive_entry_set_uid(entry.get(), file.uid);
-  archive_entry_set_gid(entry.get(), file.gid);
-  archive_entry_set_size(entry.get(), static_cast<la_int64_t>(file.data.size()));
-  return archive_write_header(tar, entry.get()) == ARCHIVE_OK &&
-         archive_write_data(tar, file.data.data(), file.data.size()) >= 0;
 }
 
 Status NoStore(const char* kind, const std::string& id) {
@@ -68,20 +56,20 @@ Result<std::vector<PayloadFile>> PayloadsOf(const pb::Task& task,
 
 Result<std::string> TarOf(const std::vector<PayloadFile>& files) {
   std::string out;
-  const std::shared_ptr<archive> tar(archive_write_new(), archive_write_free);
-  // This format takes long names and large owners, and converts no character set.
-  archive_write_set_format_gnutar(tar.get());
-  archive_write_set_bytes_per_block(tar.get(), 0);
-  const auto append = [](archive*, void* to, const void* bytes, std::size_t size) {
-    static_cast<std::string*>(to)->append(static_cast<const char*>(bytes), size);
-    return static_cast<la_ssize_t>(size);
+  tar::Writer writer([&out](std::string_view bytes) {
+    out += bytes;
+    return true;
+  });
+  const auto append = [&writer](const PayloadFile& file) {
+    return writer.Begin({.path = file.target.substr(1),
+                         .mode = S_IFREG | file.mode,
+                         .size = std::ssize(file.data),
+                         .user = file.uid,
+                         .group = file.gid}) &&
+           writer.Write(file.data);
   };
-  bool written = archive_write_open(tar.get(), &out, nullptr, append, nullptr) == ARCHIVE_OK;
-  for (const PayloadFile& file : files) written = written && AppendFile(file, tar.get());
-  if (written && archive_write_close(tar.get()) == ARCHIVE_OK) return out;
-  const char* why = archive_error_string(tar.get());
-  return Status(Code::kInternal, std::string("cannot pack the secrets and configs: ") +
-                                     (why != nullptr ? why : "no memory"));
+  if (std::ranges::all_of(files, append) && writer.Close()) return out;
+  return Status(Code::kInternal, "cannot pack the secrets and configs: " + writer.Why());
 }
 
 }  // namespace swarm::executor_docker

@@ -6,6 +6,7 @@
 #include "attachment/start_gate.h"
 #include "base/foreign_texts.h"
 #include "base/oom_score.h"
+#include "conditions/task_notes.h"
 #include "core.h"
 #include "json_read.h"
 #include "names.h"
@@ -21,7 +22,7 @@ constexpr int kSlowCalls = 5;
 // The engine would give these volumes random names, and delete them with the container.
 void NameSlotVolumes(const nlohmann::json& image_config, const std::vector<BoundFile>& files,
                      pb::Task* task) {
-  if (!volumes::HasSlotVolumes(*task)) return;
+  if (!conditions::HasSlotVolumes(*task)) return;
   std::vector<std::string> paths;
   for (const auto& volume : At(image_config, "Volumes").items()) {
     const bool of_windows = volume.key().find(':') == 1;
@@ -249,7 +250,7 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
   if (context.status().code() == Code::kUnavailable) co_return StepResult::Retry(context.status());
   if (!context.ok()) co_return StepResult::Failed(context.status());
   pb::Task task = *handle.task;
-  if (Connects(task) || volumes::HasSlotVolumes(task)) {
+  if (Connects(task) || conditions::HasSlotVolumes(task)) {
     engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
     const engine::Reply found = co_await link_->Ask(std::move(ask));
     if (!found.ok()) co_return NotCreated(found, pulled, *handle.task);

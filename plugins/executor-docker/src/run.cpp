@@ -3,13 +3,11 @@
 #include <utility>
 
 #include "base/foreign_texts.h"
+#include "conditions/task_status.h"
 #include "core.h"
 #include "jobs/completion.h"
-#include "jobs/one_off.h"
-#include "reasons/readiness.h"
-#include "reasons/reasons.h"
+#include "model/service.h"
 #include "task_io/messages.h"
-#include "volumes/pause_record.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -37,11 +35,11 @@ StepResult Outcome(const ContainerView& view, const std::string& unhealthy) {
     return result;
   }
   if (view.exit_code == 0) return result;
-  std::string text = "task: non-zero exit (" + std::to_string(view.exit_code) + ")";
+  std::string text = conditions::ExitError(view.exit_code);
   if (!view.error.empty()) {
     text += ": " + view.error;
   } else if (view.out_of_memory) {
-    text = reasons::OutOfMemoryError(view.exit_code, view.exit_code == 128 + SIGKILL);
+    text = conditions::OutOfMemoryError(view.exit_code, view.exit_code == 128 + SIGKILL);
   }
   result.status = {Code::kUnknown, std::move(text)};
   return result;
@@ -69,13 +67,13 @@ bool Ended(const ContainerView& view) {
 }
 
 bool LacksClient(const Handle& handle) {
-  return jobs::IsOneOff(*handle.task) && !(handle.client && handle.client->connected);
+  return model::Of(*handle.task).IsOneOff() && !(handle.client && handle.client->connected);
 }
 
 // The engine tells of no further checks of an unhealthy container.
 constexpr auto kExcusedPoll = std::chrono::seconds(1);
 
-// Whether the container may be unhealthy only because it was paused.
+// Whether the container is unhealthy only because of failures that the agent excuses.
 bool IsExcused(Handle& handle, const ContainerView& view) {
   if (view.health != Health::kUnhealthy) {
     handle.excused_checks = handle.seen_failed_checks = 0;
@@ -84,7 +82,7 @@ bool IsExcused(Handle& handle, const ContainerView& view) {
   const std::int64_t before = std::exchange(handle.seen_failed_checks, view.failed_checks);
   // At the first look, it is not known when the failures began.
   const Duration age = before == 0 ? Duration(std::chrono::minutes(5)) : 2 * kExcusedPoll;
-  if (volumes::WasPausedSince(view.pid, volumes::PauseTime::clock::now() - age))
+  if (handle.is_excused && handle.is_excused(age, static_cast<int>(view.pid)))
     handle.excused_checks += view.failed_checks - before;
   return view.failed_checks - handle.excused_checks < view.check_retries;
 }
@@ -180,9 +178,11 @@ Async<StepResult> Core::AwaitHealth(Handle& handle) {
       continue;
     }
     if (look.view->health == Health::kUnhealthy) {
-      if (!reasons::MayStartUnhealthy(handle.task->service_annotations()))
+      if (!model::Of(*handle.task).Value(option::kMayStartUnhealthy))
         co_return co_await Unhealthy(handle, *look.view);
-      handle.Report(task_io::WithHealthOutput(reasons::kUnhealthyPrefix, look.view->health_output));
+      handle.Report(task_io::WithHealthOutput(
+          conditions::TextOf(conditions::TaskReason::kUnhealthySinceStart),
+          look.view->health_output));
     }
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();
   }
@@ -196,7 +196,7 @@ Async<StepResult> Core::Wait(Handle& handle) {
     if (Ended(*look.view)) {
       StepResult result = Outcome(*look.view, handle.unhealthy);
       if (result.status.ok() && (handle.signalled || handle.lost_engine) &&
-          jobs::MayComplete(handle.task->service_annotations())) {
+          model::Of(*handle.task).Value(option::kMayComplete)) {
         result.status = {Code::kUnknown, jobs::kStoppedFromOutside};
       }
       co_return result;

@@ -36,7 +36,7 @@ class DockerVolumesTest : public RealEngineTest {
                           "echo old > /data/table; sleep 3600 & wait");
     pb::Task marked = task;
     task.MergeFrom(TaskOf(Slot(service)));
-    marked.MergeFrom(TaskOf(Slot(service, volumes::kAdoptSlotVolumes)));
+    marked.MergeFrom(TaskOf(Slot(service, "adopt")));
     Controller& first = Control(task);
     for (const Method method : {&Controller::Prepare, &Controller::Start})
       EXPECT_EQ(Run(first, method).status, Status::Ok());

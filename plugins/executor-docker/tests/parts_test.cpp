@@ -6,6 +6,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "base/parse_time.h"
 #include "describe.h"
 #include "inspect.h"
 #include "log_lines.h"
@@ -182,17 +183,17 @@ TEST(InspectTest, WhatIsNotAContainerIsAnError) {
 // --- output ---
 
 TEST(LogLinesTest, ReadsTimes) {
-  EXPECT_EQ(ParseTimestamp("1970-01-01T00:00:01.000000002Z"), 1'000'000'002);
-  EXPECT_EQ(ParseTimestamp("2026-11-21T05:03:34.641909212Z"), 1795237414641909212);
-  EXPECT_EQ(ParseTimestamp("1970-01-01T00:00:00.5Z"), 500'000'000);
-  EXPECT_EQ(ParseTimestamp("1970-01-01T00:00:00Z"), 0);
-  EXPECT_EQ(ParseTimestamp("1970-01-01T01:00:02.5+01:00"), 2'500'000'000);
-  EXPECT_EQ(ParseTimestamp("1969-12-31T20:30:01-03:30").has_value(), false);
-  EXPECT_EQ(ParseTimestamp("1970-01-01T00:00:01-03:30"), 12'601'000'000'000);
+  EXPECT_EQ(base::ParseUnixNanos("1970-01-01T00:00:01.000000002Z"), 1'000'000'002);
+  EXPECT_EQ(base::ParseUnixNanos("2026-11-21T05:03:34.641909212Z"), 1795237414641909212);
+  EXPECT_EQ(base::ParseUnixNanos("1970-01-01T00:00:00.5Z"), 500'000'000);
+  EXPECT_EQ(base::ParseUnixNanos("1970-01-01T00:00:00Z"), 0);
+  EXPECT_EQ(base::ParseUnixNanos("1970-01-01T01:00:02.5+01:00"), 2'500'000'000);
+  EXPECT_EQ(base::ParseUnixNanos("1969-12-31T20:30:01-03:30"), 1'000'000'000);
+  EXPECT_EQ(base::ParseUnixNanos("1970-01-01T00:00:01-03:30"), 12'601'000'000'000);
   for (const char* wrong : {"", "Z", "1970-01-01 00:00:00Z", "1970-13-01T00:00:00Z",
-                            "1970-01-01T00:00:00.Z", "1970-01-01T00:00:00.1234567890Z",
+                            "1970-01-01T00:00:00.Z", "0001-01-01T00:00:00Z", "2263-01-01T00:00:00Z",
                             "1970-01-01T00:00:00+01", "1970-01-01T00:00:00", "hello"}) {
-    EXPECT_FALSE(ParseTimestamp(wrong)) << wrong;
+    EXPECT_FALSE(base::ParseUnixNanos(wrong)) << wrong;
   }
 }
 

@@ -1,7 +1,6 @@
 #include "child.h"
 
 #include <fcntl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -22,19 +21,6 @@ constexpr std::size_t kBytesPerPoll = 65536;  // the capacity of a pipe
 constexpr Duration kOutputPeriod = std::chrono::seconds(10);
 constexpr std::int64_t kLinesPerPeriod = 500;
 
-struct Pipe {
-  base::Fd read;
-  base::Fd write;
-};
-
-Result<Pipe> MakePipe() {
-  int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) {
-    return Status(Code::kUnavailable, std::string("cannot make a pipe: ") + std::strerror(errno));
-  }
-  return Pipe{base::Fd(ends[0]), base::Fd(ends[1])};
-}
-
 // Makes the kernel kill the group when swarmd exits, even if swarmd is killed and the program
 // hangs. The kernel signals the owner of a pipe's reading end when the last writer closes the pipe.
 // PR_SET_PDEATHSIG would reach only the first process, which may be a wrapper script.
@@ -48,57 +34,55 @@ bool KillGroupWhenClosed(const base::Fd& reading_end, pid_t group) {
 
 Result<std::unique_ptr<Child>> Child::Start(std::vector<std::string> command,
                                             std::vector<std::string> environment, Logger log) {
-  SWARM_ASSIGN_OR_RETURN(Pipe input, MakePipe());
-  SWARM_ASSIGN_OR_RETURN(Pipe output, MakePipe());
+  struct {
+    base::Fd read;
+    base::Fd write;
+  } input, output;
+  if (!base::MakePipe(input.read, input.write) || !base::MakePipe(output.read, output.write))
+    return Status(Code::kUnavailable, std::string("cannot make a pipe: ") + std::strerror(errno));
   fcntl(output.read.get(), F_SETFL, O_NONBLOCK);
   const std::string program = command.front();
-  const pid_t pid =
+  // The destructor of Child kills the program, but does not wait for one that hangs in the kernel.
+  base::ChildProcess process =
       base::Spawn({.command = std::move(command),
                    .environment = std::move(environment),
                    .descriptors = {input.read.get(), output.write.get(), output.write.get()},
                    .search_path = true,
-                   .own_process_group = true});
-  if (pid < 0) {
+                   .own_process_group = true,
+                   .outlives_owner = true});
+  if (!process) {
     return Status(Code::kUnavailable, "cannot start " + program + ": " + std::strerror(errno) +
                                           "; check the file, and the executor's setting command");
   }
   // Otherwise the program and its tasks would inherit swarmd's protection from the OOM killer.
-  base::UnprotectFromOomKiller(pid);
-  if (!KillGroupWhenClosed(input.read, pid)) {
+  base::UnprotectFromOomKiller(process.pid());
+  if (!KillGroupWhenClosed(input.read, process.pid())) {
     log.Warn("The executor's program will keep running if swarmd is killed",
              {{"error", std::strerror(errno)}});
   }
-  return std::make_unique<Child>(pid, std::move(output.read), std::move(input.write),
+  return std::make_unique<Child>(std::move(process), std::move(output.read), std::move(input.write),
                                  std::move(log));
 }
 
-Child::Child(pid_t pid, base::Fd output, base::Fd input, Logger log)
-    : pid_(pid), output_(std::move(output)), input_(std::move(input)), log_(std::move(log)) {}
-
-Child::~Child() { SignalGroup(SIGKILL); }
-
-void Child::SignalGroup(int signal) const {
-  // Until the program is reaped, its PID cannot be reused by another process or group.
-  if (reaped_) return;
-  kill(-pid_, signal);
-  if (getpgid(pid_) != pid_) kill(pid_, signal);
-}
+Child::Child(base::ChildProcess process, base::Fd output, base::Fd input, Logger log)
+    : pid_(process.pid()),
+      process_(std::move(process)),
+      output_(std::move(output)),
+      input_(std::move(input)),
+      log_(std::move(log)) {}
 
 std::optional<int> Child::Poll(SteadyTime now) {
   if (now - period_began_ >= kOutputPeriod) {
     ReportDropped();
     period_began_ = now;
   }
-  siginfo_t ended{};
-  const bool runs =
-      waitid(P_PID, pid_, &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_pid == 0;
+  const bool runs = !process_.HasEnded();
   ReadOutput();
   if (runs) return std::nullopt;
   EndLine();
   ReportDropped();
   SignalGroup(SIGKILL);
-  reaped_ = true;
-  return base::WaitForChild(pid_);
+  return process_.Wait();
 }
 
 void Child::ReadOutput() {

@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <csignal>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -10,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/child_process.h"
 #include "base/fd.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
@@ -23,13 +25,13 @@ class Child {
   // `environment` has entries "NAME=value". The program's output goes to `log`.
   static Result<std::unique_ptr<Child>> Start(std::vector<std::string> command,
                                               std::vector<std::string> environment, Logger log);
-  Child(pid_t pid, base::Fd output, base::Fd input, Logger log);
-  ~Child();
+  Child(base::ChildProcess process, base::Fd output, base::Fd input, Logger log);
+  ~Child() { SignalGroup(SIGKILL); }
 
   // Logs a bounded part of the pending output. If the program has exited, kills the rest of its
   // process group and returns its status as waitpid does. Do not call Poll again after that.
   std::optional<int> Poll(SteadyTime now);
-  void SignalGroup(int signal) const;
+  void SignalGroup(int signal) const { process_.Signal(signal); }
 
   pid_t pid() const { return pid_; }
   // Returns the last non-empty line of output, which often says why the program has exited.
@@ -41,10 +43,10 @@ class Child {
   void ReportDropped();
 
   const pid_t pid_;
+  base::ChildProcess process_;
   const base::Fd output_;
   const base::Fd input_;
   const Logger log_;
-  bool reaped_ = false;
   std::string line_;
   std::string last_line_;
   SteadyTime period_began_;

@@ -6,6 +6,7 @@
 
 #include "base/status_text.h"
 #include "swarm/bind.h"
+#include "swarm_executor.calls.h"
 #include "task_io/messages.h"
 #include "task_message.h"
 
@@ -160,7 +161,7 @@ Result<std::unique_ptr<TaskStream>> OpenExec(Program& program, const std::string
   start->set_user(options.user);
   start->set_working_dir(options.working_dir);
   if (options.terminal) SetSize(*options.terminal, start->mutable_terminal());
-  SWARM_ASSIGN_OR_RETURN(auto opened, program.Open("Exec"));
+  SWARM_ASSIGN_OR_RETURN(auto opened, program.Open(wire::Executor::kExec.name()));
   auto call = std::make_shared<ExecCall>(program.loop(), std::move(opened));
   call->Send(std::move(first), nullptr);
   auto stream =

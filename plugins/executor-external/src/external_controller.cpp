@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "conditions/task_status.h"
 #include "exec_stream.h"
 #include "gotext/gotext.h"
 #include "log_stream.h"
+#include "swarm_executor.calls.h"
 #include "task_io/messages.h"
 #include "task_io/port.h"
 
@@ -105,14 +107,13 @@ void ExternalController::CallPrepare() {
   if (!task.ok()) return EndWithError("Prepare", task.status());
   // Omit the network: the task being replaced may still hold these addresses and ports.
   task->clear_network();
-  call_ = program_->Call<wire::Empty>(
-      "Prepare", *task, program_->options().start_timeout,
-      Resume([this, run = program_->run()](const Result<wire::Empty>& done) {
-        if (done.ok() || done.status().code() == Code::kUnimplemented)
-          return Finish(StepResult::Ok());
-        CountFailure(run);
-        EndWithError("Prepare", done.status());
-      }));
+  call_ = program_->Call(wire::Executor::kPrepare, *task, program_->options().start_timeout,
+                         Resume([this, run = program_->run()](const Result<wire::Empty>& done) {
+                           if (done.ok() || done.status().code() == Code::kUnimplemented)
+                             return Finish(StepResult::Ok());
+                           CountFailure(run);
+                           EndWithError("Prepare", done.status());
+                         }));
 }
 
 void ExternalController::OnStart() {
@@ -138,20 +139,20 @@ void ExternalController::CallStart() {
     CountFailure(run);
     if (started.code() != Code::kUnavailable) {
       // The task counts as failed, so it must not run, however far the program has got.
-      program_->Call<wire::Empty>("Signal", SignalFor(request_.id(), SIGKILL),
-                                  program_->options().timeout, [](const Result<wire::Empty>&) {});
+      program_->Call(wire::Executor::kSignal, SignalFor(request_.id(), SIGKILL),
+                     program_->options().timeout, [](const Result<wire::Empty>&) {});
     }
     EndWithError("Start", started);
   });
   ++starting_->calls;
-  program_->Call<wire::TaskStatus>("Start", *task, program_->options().start_timeout,
-                                   [tasks = tasks_, starting = starting_, id = request_.id(),
-                                    resume](const Result<wire::TaskStatus>& status) mutable {
-                                     if (status.ok()) tasks->Set(id, *status);
-                                     resume(status.status());
-                                     if (--starting->calls == 0 && starting->then)
-                                       std::exchange(starting->then, nullptr)();
-                                   });
+  program_->Call(wire::Executor::kStart, *task, program_->options().start_timeout,
+                 [tasks = tasks_, starting = starting_, id = request_.id(),
+                  resume](const Result<wire::TaskStatus>& status) mutable {
+                   if (status.ok()) tasks->Set(id, *status);
+                   resume(status.status());
+                   if (--starting->calls == 0 && starting->then)
+                     std::exchange(starting->then, nullptr)();
+                 });
 }
 
 void ExternalController::OnStarted() {
@@ -161,12 +162,21 @@ void ExternalController::OnStarted() {
   AwaitEnd();
 }
 
+void ExternalController::SetHealthExcuse(HealthExcuse is_excused) noexcept {
+  Post([this, is_excused = std::move(is_excused)] { is_excused_ = is_excused; });
+}
+
 void ExternalController::WatchHealth(bool healthy) {
   if (plan_.health.command.empty()) return;
   // Resume stopping an unhealthy task after the agent has interrupted the earlier operation.
   if (!unhealthy_.ok()) return StopUnhealthy(plan_.stop_signal, plan_.grace);
+  auto is_excused = [ask = is_excused_, tasks = tasks_, id = request_.id()](Duration age) {
+    const wire::TaskStatus* known = tasks->Find(id);
+    return ask && ask(age, known == nullptr ? 0 : static_cast<int>(known->pid()));
+  };
   health_ = std::make_shared<HealthChecks>(
-      program_, request_.id(), plan_.health, Resume([this](const Status& health) {
+      program_, request_.id(), plan_.health, std::move(is_excused),
+      Resume([this](const Status& health) {
         if (health.ok()) return Finish(StepResult::Ok());
         unhealthy_ = health;
         if (TaskNetworks* networks = resources_->networks(); networks && networks->Carries(task_)) {
@@ -180,8 +190,8 @@ void ExternalController::WatchHealth(bool healthy) {
 // Signals the task while AwaitEnd is in progress, and sends SIGKILL after `patience`. SIGKILL is
 // repeated, because the executor's program may be down and miss it.
 void ExternalController::StopUnhealthy(int signal, Duration patience) {
-  program_->Call<wire::Empty>("Signal", SignalFor(request_.id(), signal),
-                              program_->options().timeout, [](const Result<wire::Empty>&) {});
+  program_->Call(wire::Executor::kSignal, SignalFor(request_.id(), signal),
+                 program_->options().timeout, [](const Result<wire::Empty>&) {});
   kill_ = program_->loop()->After(
       patience, Resume([this] { StopUnhealthy(SIGKILL, program_->options().timeout); }));
 }
@@ -200,9 +210,9 @@ void ExternalController::OnWait() {
 
 void ExternalController::AwaitEnd() {
   UpdateContainerStatus();
-  call_ = program_->Call<wire::TaskStatus>(
-      "Wait", request_, std::nullopt,
-      Resume([this](const Result<wire::TaskStatus>& status) { OnWaited(status); }));
+  call_ =
+      program_->Call(wire::Executor::kWait, request_, std::nullopt,
+                     Resume([this](const Result<wire::TaskStatus>& status) { OnWaited(status); }));
 }
 
 void ExternalController::OnWaited(const Result<wire::TaskStatus>& status) {
@@ -227,8 +237,7 @@ void ExternalController::OnWaited(const Result<wire::TaskStatus>& status) {
   if (!unhealthy_.ok()) {
     result.status = unhealthy_;
   } else if (status->exit_code() != 0) {
-    result.status = {Code::kUnknown,
-                     "task: non-zero exit (" + std::to_string(status->exit_code()) + ")"};
+    result.status = {Code::kUnknown, conditions::ExitError(status->exit_code())};
   }
   Finish(std::move(result));
 }
@@ -243,12 +252,12 @@ void ExternalController::OnTerminate() {
 }
 
 void ExternalController::StopWith(int signal, Duration patience) {
-  call_ = program_->Call<wire::Empty>(
-      "Signal", SignalFor(request_.id(), signal), program_->options().timeout,
-      Resume([this, signal, patience](const Result<wire::Empty>& sent) {
-        if (!sent.ok()) return EndStop(sent.status());
-        AwaitStop(signal, program_->now() + patience);
-      }));
+  call_ = program_->Call(wire::Executor::kSignal, SignalFor(request_.id(), signal),
+                         program_->options().timeout,
+                         Resume([this, signal, patience](const Result<wire::Empty>& sent) {
+                           if (!sent.ok()) return EndStop(sent.status());
+                           AwaitStop(signal, program_->now() + patience);
+                         }));
 }
 
 void ExternalController::AwaitStop(int signal, SteadyTime deadline) {
@@ -257,18 +266,18 @@ void ExternalController::AwaitStop(int signal, SteadyTime deadline) {
     if (signal != SIGKILL) return StopWith(SIGKILL, program_->options().timeout);
     return EndStop({Code::kDeadlineExceeded, "the task has not exited after signal 9"});
   }
-  call_ = program_->Call<wire::TaskStatus>(
-      "Wait", request_, left,
-      Resume([this, signal, deadline](const Result<wire::TaskStatus>& status) {
-        if (status.status().code() == Code::kNotFound) return EndStop(status.status());
-        if (status.ok() && status->has_exit_code()) {
-          tasks_->Set(request_.id(), *status);
-          return EndStop(Status::Ok());
-        }
-        // The grace period continues across a restart of the program.
-        SetTimer(std::min(kWaitRetryDelay, deadline - program_->now()),
-                 [this, signal, deadline] { AwaitStop(signal, deadline); });
-      }));
+  call_ = program_->Call(wire::Executor::kWait, request_, left,
+                         Resume([this, signal, deadline](const Result<wire::TaskStatus>& status) {
+                           if (status.status().code() == Code::kNotFound)
+                             return EndStop(status.status());
+                           if (status.ok() && status->has_exit_code()) {
+                             tasks_->Set(request_.id(), *status);
+                             return EndStop(Status::Ok());
+                           }
+                           // The grace period continues across a restart of the program.
+                           SetTimer(std::min(kWaitRetryDelay, deadline - program_->now()),
+                                    [this, signal, deadline] { AwaitStop(signal, deadline); });
+                         }));
 }
 
 // Finishes the operation that stops the task. After any error but NotFound, the task may still run,
@@ -287,17 +296,17 @@ void ExternalController::OnRemove() {
     // Mark the task as unwanted first. If the removal fails and the agent stops retrying,
     // KnownTasks removes the task when the restarted program lists it.
     tasks_->Release(request_.id());
-    call_ = program_->Call<wire::Empty>(
-        "Remove", request_, program_->options().timeout,
-        Resume([this](const Result<wire::Empty>& removed) {
-          if (!removed.ok() && removed.status().code() != Code::kNotFound)
-            return EndStop(removed.status());
-          tasks_->Forget(request_.id());
-          UpdateContainerStatus();
-          resources_->Remove(request_.id(), Resume([this](const Status& freed) {
-                               End(freed.ok() ? StepResult::Ok() : StepResult::Retry(freed));
-                             }));
-        }));
+    call_ = program_->Call(wire::Executor::kRemove, request_, program_->options().timeout,
+                           Resume([this](const Result<wire::Empty>& removed) {
+                             if (!removed.ok() && removed.status().code() != Code::kNotFound)
+                               return EndStop(removed.status());
+                             tasks_->Forget(request_.id());
+                             UpdateContainerStatus();
+                             resources_->Remove(
+                                 request_.id(), Resume([this](const Status& freed) {
+                                   End(freed.ok() ? StepResult::Ok() : StepResult::Retry(freed));
+                                 }));
+                           }));
   });
 }
 
@@ -369,11 +378,10 @@ void ExternalController::Usage(Function<void(Result<TaskUsage>)> done) noexcept 
     done(usage);
   };
   // Capture no `this`: the answer may arrive after the controller has been closed.
-  program_->loop()->Post(
-      [program = program_, request = request_, answered = std::move(answered)]() mutable {
-        program->Call<wire::TaskUsage>("Usage", request, program->options().timeout,
-                                       std::move(answered));
-      });
+  program_->loop()->Post([program = program_, request = request_,
+                          answered = std::move(answered)]() mutable {
+    program->Call(wire::Executor::kUsage, request, program->options().timeout, std::move(answered));
+  });
 }
 
 }  // namespace swarm::executor_external

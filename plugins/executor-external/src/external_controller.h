@@ -9,6 +9,7 @@
 #include "known_tasks.h"
 #include "program.h"
 #include "swarm/controller_base.h"
+#include "swarm/health_checks.h"
 #include "swarm/progress.h"
 #include "swarm/task_access.h"
 #include "task_message.h"
@@ -24,7 +25,8 @@ class ExternalController final : public ControllerBase,
                                  public UsageSource,
                                  public TaskExec,
                                  public TaskPorts,
-                                 public ProgressSource {
+                                 public ProgressSource,
+                                 public HealthChecker {
  public:
   ExternalController(std::shared_ptr<Program> program, std::shared_ptr<KnownTasks> tasks,
                      std::shared_ptr<TaskResources> resources, pb::Task task, TaskPlan plan,
@@ -38,6 +40,7 @@ class ExternalController final : public ControllerBase,
   void Exec(ExecOptions options, StreamOpened opened) noexcept override;
   void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
   void SetProgressHandler(Function<void(std::string)> report) noexcept override;
+  void SetHealthExcuse(HealthExcuse is_excused) noexcept override;
 
  private:
   // Tracks the Start calls in progress. They are never cancelled, because the task could then start
@@ -95,6 +98,7 @@ class ExternalController final : public ControllerBase,
   std::optional<pb::PortStatus> published_;  // set once this controller has connected the task
   Status unhealthy_;
   Function<void(std::string)> report_;
+  HealthExcuse is_excused_;
   // These members belong to the operation in progress.
   std::shared_ptr<PendingCall> call_;
   std::shared_ptr<void> acquiring_;

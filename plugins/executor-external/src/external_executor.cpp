@@ -7,6 +7,8 @@
 #include <map>
 #include <utility>
 
+#include "conditions/node_report.h"
+#include "conditions/task_notes.h"
 #include "external_controller.h"
 #include "plugins_service.h"
 #include "supervisor/machine.h"
@@ -133,7 +135,7 @@ pb::NodeDescription ExternalExecutor::DescribeNode() const {
   // Without this label, managers assume that the node runs containers, and require no permission
   // for its tasks. An image's files alone confine nothing, so the field `root` does not count.
   if (!Applies(program_->description(), "image")) {
-    (*engine->mutable_labels())["swarm.images"] = "ignored";
+    conditions::Set(conditions::Ability::kIgnoresImages, &node);
   }
   for (const auto& [type, name] : {std::pair{"Log", "json-file"},
                                    {"Log", "local"},
@@ -148,7 +150,8 @@ pb::NodeDescription ExternalExecutor::DescribeNode() const {
 
 Result<std::unique_ptr<Controller>> ExternalExecutor::NewController(
     const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept {
-  if (volumes::AdoptsSlotVolumes(task)) resources_->AdoptVolumes(task);
+  if (conditions::SlotVolumesOf(task) == conditions::SlotVolumes::kAdopt)
+    resources_->AdoptVolumes(task);
   SWARM_ASSIGN_OR_RETURN(TaskPlan plan, resources_->Plan(task));
   program_->loop()->Post([this, id = task.id()] { tasks_->Claim(id); });
   return std::unique_ptr<Controller>(std::make_unique<ExternalController>(

@@ -4,15 +4,18 @@
 
 #include "gotext/gotext.h"
 #include "swarm/bind.h"
+#include "swarm_executor.calls.h"
 #include "task_io/messages.h"
 
 namespace swarm::executor_external {
 
 HealthChecks::HealthChecks(std::shared_ptr<Program> program, const std::string& task_id,
-                           const supervisor::PlanHealth& rules, Function<void(Status)> changed)
+                           const supervisor::PlanHealth& rules, Function<bool(Duration)> is_excused,
+                           Function<void(Status)> changed)
     : program_(std::move(program)),
       timeout_(rules.timeout),
       health_(rules, Now()),
+      is_excused_(std::move(is_excused)),
       changed_(std::move(changed)) {
   request_.set_id(task_id);
   request_.mutable_command()->Assign(rules.command.begin(), rules.command.end());
@@ -40,8 +43,8 @@ void HealthChecks::ScheduleNext() {
 }
 
 void HealthChecks::Check() {
-  call_ = program_->Call<wire::HealthResult>(
-      "CheckHealth", request_, timeout_,
+  call_ = program_->Call(
+      wire::Executor::kCheckHealth, request_, timeout_,
       Bind(weak_from_this(), [this, begun = Now()](const Result<wire::HealthResult>& result) {
         OnResult(result, begun);
       }));
@@ -53,7 +56,12 @@ void HealthChecks::OnResult(const Result<wire::HealthResult>& result, std::int64
   if (code == Code::kUnavailable || code == Code::kNotFound || code == Code::kFailedPrecondition) {
     return ScheduleNext();
   }
-  const bool changed = health_.OnResult(result.ok() && result->exit_code() == 0, begun, Now());
+  const bool good = result.ok() && result->exit_code() == 0;
+  if (!good && is_excused_(Duration(Now() - begun))) {
+    health_.Skip(Now());
+    return ScheduleNext();
+  }
+  const bool changed = health_.OnResult(good, begun, Now());
   if (health_.state() != supervisor::Health::State::kUnhealthy) {
     ScheduleNext();
     if (changed) changed_(Status::Ok());

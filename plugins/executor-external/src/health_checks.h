@@ -14,9 +14,10 @@ namespace swarm::executor_external {
 class HealthChecks : public std::enable_shared_from_this<HealthChecks> {
  public:
   // `changed` gets OK when the task becomes healthy. Its last call has the reason why the task is
-  // unhealthy.
+  // unhealthy. `is_excused` says whether to ignore a failed check that began `age` ago.
   HealthChecks(std::shared_ptr<Program> program, const std::string& task_id,
-               const supervisor::PlanHealth& rules, Function<void(Status)> changed);
+               const supervisor::PlanHealth& rules, Function<bool(Duration age)> is_excused,
+               Function<void(Status)> changed);
   ~HealthChecks();
 
   // Starts the checks. `healthy` says whether the task has already been healthy.
@@ -32,6 +33,7 @@ class HealthChecks : public std::enable_shared_from_this<HealthChecks> {
   const Duration timeout_;
   wire::HealthRequest request_;
   supervisor::Health health_;
+  Function<bool(Duration)> is_excused_;
   Function<void(Status)> changed_;
   std::unique_ptr<Timer> timer_;
   std::shared_ptr<PendingCall> call_;

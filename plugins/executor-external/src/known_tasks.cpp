@@ -1,6 +1,7 @@
 #include "known_tasks.h"
 
 #include "base/status_text.h"
+#include "swarm_executor.calls.h"
 
 namespace swarm::executor_external {
 namespace {
@@ -49,14 +50,13 @@ void KnownTasks::RemoveUnwanted() {
     wire::TaskRequest request;
     request.set_id(id);
     // Remove resources only for IDs that have a folder: an ID from the program is not a safe path.
-    program_->Call<wire::Empty>(
-        "Remove", request, program_->options().timeout,
-        [id, report, resources = provided.contains(id) ? resources_ : nullptr](
-            const Result<wire::Empty>& removed) {
-          const bool gone = removed.ok() || removed.status().code() == Code::kNotFound;
-          if (gone && resources) return resources->Remove(id, report);
-          report(removed.status());
-        });
+    program_->Call(wire::Executor::kRemove, request, program_->options().timeout,
+                   [id, report, resources = provided.contains(id) ? resources_ : nullptr](
+                       const Result<wire::Empty>& removed) {
+                     const bool gone = removed.ok() || removed.status().code() == Code::kNotFound;
+                     if (gone && resources) return resources->Remove(id, report);
+                     report(removed.status());
+                   });
   }
 }
 

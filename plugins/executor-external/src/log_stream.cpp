@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "swarm/bind.h"
+#include "swarm_executor.calls.h"
 
 namespace swarm::executor_external {
 namespace {
@@ -24,7 +25,7 @@ class LogStream : public std::enable_shared_from_this<LogStream> {
         done_(std::move(done)) {}
 
   void Open(Program& program) {
-    auto stream = program.Open("Logs");
+    auto stream = program.Open(wire::Executor::kLogs.name());
     if (!stream.ok()) return Finish(stream.status());
     stream_ = *std::move(stream);
     stream_->Send(Payload::FromBytes(request_.SerializeAsString()), [](bool) {});

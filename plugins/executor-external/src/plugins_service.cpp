@@ -5,7 +5,7 @@
 #include "base/strings.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
-#include "swarmd/v1/plugins.pb.h"
+#include "swarmd/v1/plugins.calls.h"
 
 namespace swarm::executor_external {
 namespace {
@@ -106,11 +106,8 @@ Status PluginsService::Register() {
                                               UnaryReply reply) {
     RestartByName(*programs, request->name(), std::move(reply));
   };
-  SWARM_ASSIGN_OR_RETURN(list_, router_.Register("/swarmd.v1.Plugins/ListPlugins",
-                                                 MakeUnaryHandler<api::ListPluginsRequest>(list)));
-  SWARM_ASSIGN_OR_RETURN(restart_,
-                         router_.Register("/swarmd.v1.Plugins/RestartPlugin",
-                                          MakeUnaryHandler<api::RestartPluginRequest>(restart)));
+  SWARM_ASSIGN_OR_RETURN(list_, RegisterMethod(router_, api::Plugins::kListPlugins, list));
+  SWARM_ASSIGN_OR_RETURN(restart_, RegisterMethod(router_, api::Plugins::kRestartPlugin, restart));
   return Status::Ok();
 }
 

@@ -8,12 +8,12 @@
 #include "base/strings.h"
 #include "gotext/gotext.h"
 #include "swarm/bind.h"
+#include "swarm_executor.calls.h"
 
 namespace swarm::executor_external {
 namespace {
 
 constexpr std::uint32_t kProtocol = 1;
-constexpr std::string_view kExecutorService = "/swarmd.executor.v1.Executor/";
 constexpr std::size_t kLargestAnswer = std::size_t{4} << 20;
 constexpr std::size_t kLongestError = 1000;
 constexpr std::size_t kLongestQuote = 200;
@@ -26,7 +26,9 @@ void Notify(std::vector<Function<void(Status)>>* waiters, const Status& status) 
   for (auto& waiter : std::exchange(*waiters, {})) waiter(status);
 }
 
-std::string PathOf(std::string_view method) { return std::string(kExecutorService).append(method); }
+std::string PathOf(std::string_view method) {
+  return std::string(wire::Executor::kPathPrefix).append(method);
+}
 
 std::string NoAnswer(const std::string& method, const Status& error, Duration timeout) {
   if (error.code() == Code::kDeadlineExceeded) {
@@ -147,16 +149,16 @@ void Program::Tick() {
 
 // Makes a call that decides whether the program works. `done` does not run once this run of the
 // program has been given up.
-template <class Response, class Request, class Done>
-void Program::Ask(const std::string& method, const Request& request, Done done) {
+template <class Request, class Response, class Done>
+void Program::Ask(UnaryMethod<Request, Response> method, const Request& request, Done done) {
   CallOptions options;
   options.timeout = options_.timeout;
   // The socket's file exists a moment before the program listens.
   options.wait_for_ready = phase_ == Phase::kStarting;
-  channel_->Call(PathOf(method), std::move(options),
-                 Payload::FromBytes(request.SerializeAsString()),
+  channel_->Call(method.path, std::move(options), Payload::FromBytes(request.SerializeAsString()),
                  Bind(std::weak_ptr(loop_), weak_from_this(),
-                      [this, method, launch = launches_, done](const Result<Payload>& reply) {
+                      [this, method = std::string(method.name()), launch = launches_,
+                       done](const Result<Payload>& reply) {
                         if (launch != launches_ || !channel_) return;
                         const Result<Response> response = Parse<Response>(method, reply);
                         if (response.ok()) return done(*response);
@@ -171,8 +173,8 @@ void Program::Connect() {
   auto channel = network_.Dial("unix://" + options_.socket(), std::move(dial));
   if (!channel.ok()) return End(channel.status().message());
   channel_ = *std::move(channel);
-  Ask<wire::Description>("Describe", MakeDescribeRequest(),
-                         [this](const wire::Description& answer) { OnDescribed(answer); });
+  Ask(wire::Executor::kDescribe, MakeDescribeRequest(),
+      [this](const wire::Description& answer) { OnDescribed(answer); });
 }
 
 void Program::OnDescribed(const wire::Description& description) {
@@ -183,8 +185,8 @@ void Program::OnDescribed(const wire::Description& description) {
   }
   description_ = description;
   description_.set_version(base::StatusText(description.version(), kLongestQuote));
-  Ask<wire::TaskList>("List", wire::ListRequest(),
-                      [this](const wire::TaskList& tasks) { OnListed(tasks); });
+  Ask(wire::Executor::kList, wire::ListRequest(),
+      [this](const wire::TaskList& tasks) { OnListed(tasks); });
 }
 
 void Program::OnListed(const wire::TaskList& tasks) {
@@ -202,7 +204,7 @@ void Program::OnListed(const wire::TaskList& tasks) {
 void Program::Probe() {
   if (std::exchange(probing_, true)) return;
   for_this_probe_ = std::exchange(for_next_probe_, {});
-  Ask<wire::Description>("Describe", MakeDescribeRequest(), [this](const wire::Description&) {
+  Ask(wire::Executor::kDescribe, MakeDescribeRequest(), [this](const wire::Description&) {
     probing_ = false;
     probed_at_ = now();
     Notify(&for_this_probe_, Status::Ok());

@@ -12,6 +12,7 @@
 #include "child.h"
 #include "swarm/backoff.h"
 #include "swarm/files.h"
+#include "swarm/method.h"
 #include "swarm/network.h"
 #include "swarm/rpc.h"
 #include "swarm_executor.pb.h"
@@ -48,12 +49,12 @@ class Program : public std::enable_shared_from_this<Program> {
   // Calls done(Result<Response>), never inside this call. The error is Unavailable if the program
   // is not running, or exits or hangs during the call. Any other error comes from a working
   // program, or says that this call has exceeded `timeout`. Error messages are safe to store.
-  template <class Response, class Request, class Done>
-  std::shared_ptr<PendingCall> Call(std::string_view method, const Request& request,
+  template <class Request, class Response, class Done>
+  std::shared_ptr<PendingCall> Call(UnaryMethod<Request, Response> method, const Request& request,
                                     std::optional<Duration> timeout, Done done) {
     return Send(
-        method, request.SerializeAsString(), timeout,
-        [method = std::string(method), done = std::move(done)](
+        method.name(), request.SerializeAsString(), timeout,
+        [method = std::string(method.name()), done = std::move(done)](
             const Result<Payload>& reply) mutable { done(Parse<Response>(method, reply)); });
   }
   // Opens a streaming call.
@@ -100,8 +101,8 @@ class Program : public std::enable_shared_from_this<Program> {
   std::shared_ptr<PendingCall> Send(std::string_view method, std::string request,
                                     std::optional<Duration> timeout,
                                     Function<void(Result<Payload>)> done);
-  template <class Response, class Request, class Done>
-  void Ask(const std::string& method, const Request& request, Done done);
+  template <class Request, class Response, class Done>
+  void Ask(UnaryMethod<Request, Response> method, const Request& request, Done done);
 
   Runtime& runtime_;
   Network& network_;

@@ -4,8 +4,9 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "conditions/task_notes.h"
+#include "model/service.h"
 #include "privileges/labels.h"
-#include "privileges/network_mode.h"
 #include "supervisor/network_files.h"
 #include "supervisor/setup.h"
 #include "supervisor/task_network.h"
@@ -104,7 +105,7 @@ void AddVolume(const pb::Task& task, const TaskPaths& paths, const pb::Mount& wr
   out.mount = plan->message.mounts_size();
   out.copy_image = !written.volume_options().nocopy();
   const pb::Mount mount = volumes::WithSlotSource(task, written);
-  if (mount.type() == pb::Mount::BIND && volumes::IsBorrowed(task, mount.source())) {
+  if (mount.type() == pb::Mount::BIND && conditions::IsBorrowed(task, mount.source())) {
     out.borrowed = true;
     out.path = mount.source();
   } else if (mount.type() != pb::Mount::VOLUME) {
@@ -160,7 +161,7 @@ Status TakeStop(pb::ContainerSpec* from, TaskPlan* plan) {
   if (!from->stop_signal().empty()) {
     SWARM_ASSIGN_OR_RETURN(plan->stop_signal, supervisor::ParseSignal(from->stop_signal()));
   }
-  if (from->has_stop_grace_period()) plan->grace = ToDuration(from->stop_grace_period());
+  plan->grace = model::GraceOf(*from);
   from->clear_stop_signal();
   from->clear_stop_grace_period();
   return Status::Ok();
@@ -238,7 +239,7 @@ Status MoveVolumes(const TaskPlan& plan, wire::Task* task) {
     const int index = planned.mount - task->volumes_size();
     wire::Volume* volume = task->add_volumes();
     volume->set_path(planned.path);
-    volume->set_target(volumes::CleanPath(task->mounts(index).target()));
+    volume->set_target(model::CleanPath(task->mounts(index).target()));
     volume->set_read_only(task->mounts(index).read_only());
     task->mutable_mounts()->DeleteSubrange(index, 1);
   }
@@ -274,7 +275,7 @@ Result<TaskPlan> PlanOf(const pb::Task& task, const TaskPaths& paths,
   SWARM_RETURN_IF_ERROR(TakeStop(rest.mutable_container(), &plan));
   SWARM_RETURN_IF_ERROR(TakeHealthCheck(rest.mutable_container(), &plan));
   if (has_plugin_network) SWARM_RETURN_IF_ERROR(supervisor::CheckAllCarried(*networks, task));
-  if (has_plugin_network || privileges::HasNoNetwork(task.spec())) {
+  if (has_plugin_network || model::Of(task).HasNoNetwork()) {
     plan.hostname = supervisor::HostnameOf(task);
     TakeOwnNetwork(paths, rest.mutable_container(), &plan.message);
   } else {

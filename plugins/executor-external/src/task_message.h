@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "model/lifecycle.h"
 #include "supervisor/plan.h"
 #include "swarm/executor.h"
 #include "swarm_executor.pb.h"
@@ -46,7 +47,7 @@ struct TaskPlan {
   std::vector<std::string> secret_ids;
   std::vector<std::string> config_ids;
   int stop_signal = SIGTERM;
-  Duration grace = std::chrono::seconds(10);
+  Duration grace = model::kDefaultGrace;
   pb::PortStatus ports;
   std::string hostname;  // used on the task's own network; set even if the service names none
   supervisor::PlanHealth health;

@@ -5,12 +5,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <cstring>
 #include <utility>
 
 #include "base/bundled.h"
 #include "base/child_process.h"
 #include "kept_mounts.h"
-#include "privileges/network_mode.h"
+#include "model/service.h"
 #include "supervisor/process_core.h"
 #include "supervisor/system.h"
 #include "supervisor/task_names.h"
@@ -41,15 +42,13 @@ base::Fd OpenFolderIn(const std::string& root, const std::string& path) {
 // Copies with `cp -a`, which keeps owners, modes, hard links and extended attributes, also those of
 // the folder itself.
 Status CopyFolder(const base::Fd& from, const std::string& to) {
-  const base::Fd errors = base::MemoryFile();
-  const pid_t child =
-      base::Spawn({.command = {base::Bundled("/bin/cp"), "-a", "/proc/self/fd/0/.", to},
-                   .descriptors = {from.get(), errors.get(), errors.get()}});
-  if (child < 0) return {Code::kUnknown, supervisor::WithErrno("cannot run cp")};
-  if (base::WaitForChild(child) != 0) {
-    const std::string said = base::ReadMemoryFile(errors, 500);
-    return {Code::kUnknown, said.substr(0, said.find('\n'))};
-  }
+  const base::Captured run =
+      base::Capture({.command = {base::Bundled("/bin/cp"), "-a", "/proc/self/fd/0/.", to},
+                     .descriptors = {from.get(), base::kDevNull, base::kDevNull}},
+                    {.most_output = 500, .joins_errors = true});
+  if (run.error != 0)
+    return {Code::kUnknown, std::string("cannot run cp: ") + std::strerror(run.error)};
+  if (run.status != 0) return {Code::kUnknown, run.output.substr(0, run.output.find('\n'))};
   const base::Fd copy(open(to.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (syncfs(copy.get()) == 0) return Status::Ok();
   return {Code::kUnknown, supervisor::WithErrno("cannot write " + to)};
@@ -175,7 +174,7 @@ Status TaskResources::CreateVolume(const std::string& id, const PlannedVolume& p
 }
 
 void TaskResources::Connect(const pb::Task& task, Function<void(Result<ConnectedTask>)> done) {
-  if (privileges::HasNoNetwork(task.spec())) return done(ConnectedTask());
+  if (model::Of(task).HasNoNetwork()) return done(ConnectedTask());
   networks_->Connect(
       supervisor::RequestToConnect(task, paths_.Namespace(task.id())),
       [loop = std::weak_ptr(loop_),

@@ -34,7 +34,7 @@ class TaskResources {
   // restarted since.
   std::optional<pb::ContainerSpec> SpecWithImage(const std::string& id) const;
   void ProvideVolumes(pb::Task task, TaskPlan plan, Function<void(Status)> done);
-  // See volumes::kAdoptSlotVolumes.
+  // See conditions::SlotVolumes::kAdopt.
   void AdoptVolumes(pb::Task task);
   // `hostname` is the hostname that the task will see. `done` gets the published ports.
   void ProvideNetwork(pb::Task task, std::string hostname,

@@ -2,11 +2,13 @@
 #include <gmock/gmock.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <filesystem>
 
 #include "program_rig.h"
 #include "support/process.h"
+#include "swarm/health_checks.h"
 #include "swarm/task_access.h"
 #include "volumes/delegating_store.h"
 #include "volumes/temporary_folder.h"
@@ -318,6 +320,20 @@ TEST_P(HealthTest, ChecksGoOnAfterARestartAndCountOnlyTheTasksFailures) {
   const StepResult end = Await(wait);
   EXPECT_THAT(end.status.message(), testing::ContainsRegex("^unhealthy task.*exit code 1.*well"));
   EXPECT_EQ(end.exit_code, 128 + SIGTERM);
+}
+
+TEST_P(HealthTest, FailuresThatTheAgentExcusesDoNotCount) {
+  test::WriteText(folder_ / "well", "");
+  Controller& task = Control(Checked(1));
+  const auto paused = std::make_shared<std::atomic<bool>>(true);
+  dynamic_cast<HealthChecker&>(task).SetHealthExcuse(
+      [paused](Duration /*age*/, int /*pid*/) { return paused->load(); });
+  Launch(task);
+  const Pending wait = Begin(task, &Controller::Wait);
+  ASSERT_EQ(unlink((folder_ / "well").c_str()), 0);
+  ASSERT_TRUE(AwaitChecks(4));
+  *paused = false;
+  EXPECT_THAT(Await(wait).status.message(), HasSubstr("unhealthy task"));
 }
 
 TEST_P(HealthTest, ACheckThatHangsFails) {

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cstring>
 #include <utility>
 
 #include "base/child_process.h"
@@ -47,15 +48,16 @@ std::string RunParser(const std::string& parser) {
   if (parser.empty()) return "apparmor_parser is missing; install the package apparmor";
   // Without an ABI, the network rules have no effect. ABIs after 3.0 would deny Unix sockets.
   const std::string abi = access("/etc/apparmor.d/abi/3.0", R_OK) == 0 ? "abi <abi/3.0>,\n" : "";
-  const base::Fd input = base::MemoryFile(abi + "profile " + kProfileName + kProfileRules);
-  const base::Fd output = base::MemoryFile();
-  const pid_t child = base::Spawn({.command = {parser, "--replace", "--skip-cache"},
-                                   .descriptors = {input.get(), output.get(), output.get()}});
-  if (child < 0) return supervisor::WithErrno("cannot run " + parser);
-  const auto status = base::WaitForChild(child, std::chrono::minutes(1));
-  if (!status) return parser + " did not finish within a minute";
-  if (*status == 0 && KernelHasProfile()) return {};
-  return parser + " has failed: " + std::string(base::Trim(base::ReadMemoryFile(output, 500)));
+  const std::string profile = abi + "profile " + kProfileName + kProfileRules;
+  const base::Captured run = base::Capture({.command = {parser, "--replace", "--skip-cache"}},
+                                           {.input = profile,
+                                            .timeout = std::chrono::minutes(1),
+                                            .most_output = 500,
+                                            .joins_errors = true});
+  if (run.error != 0) return "cannot run " + parser + ": " + std::strerror(run.error);
+  if (!run.status) return parser + " did not finish within a minute";
+  if (run.status == 0 && KernelHasProfile()) return {};
+  return parser + " has failed: " + std::string(base::Trim(run.output));
 }
 
 }  // namespace

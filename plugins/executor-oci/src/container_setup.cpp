@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "model/service.h"
 #include "privileges/labels.h"
-#include "privileges/network_mode.h"
 #include "seccomp_profile.h"
 #include "supervisor/network_files.h"
 #include "supervisor/task_network.h"
@@ -18,8 +18,8 @@
 namespace swarm::executor_oci {
 namespace {
 
+using model::CleanPath;
 using supervisor::Unsupported;
-using volumes::CleanPath;
 
 constexpr const char* kAddNetworkPlugin =
     "add `network: {use: overlay}` below `plugins` in this node's configuration";
@@ -35,7 +35,7 @@ Status SetUpContainerNetwork(const pb::Task& task, const supervisor::NodeRules& 
   });
   const bool host = UsesHostNetwork(task);
   out->plan.hostname = supervisor::HostnameOf(task);
-  if (privileges::HasNoNetwork(task.spec())) return Status::Ok();
+  if (model::Of(task).HasNoNetwork()) return Status::Ok();
   if (other != task.networks().end()) {
     const std::string network = "network \"" + NetworkName(*other) + "\"";
     if (host) return Unsupported(network + " together with \"host\"");

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "constraint/availability.h"
+#include "conditions/node_report.h"
 #include "container_controller.h"
 #include "container_setup.h"
 #include "privileges/docker_socket.h"
@@ -107,8 +107,7 @@ void OciExecutor::AddToDescription(pb::NodeDescription* description) const {
   }
   host_->allowance.Describe(description);
   if (host_->usable.ok()) return;
-  (*description->mutable_engine()->mutable_labels())[std::string(constraint::kUnavailableLabel)] =
-      host_->usable.message();
+  conditions::Set(conditions::NodeFact::kOwnOutage, host_->usable.message(), description);
 }
 
 Result<std::unique_ptr<supervisor::ProcessController>> OciExecutor::Control(

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "conditions/task_notes.h"
 #include "oci_rig.h"
 #include "volume_client.h"
 
@@ -138,7 +139,7 @@ TEST_P(MountsTest, TheImagesVolumeOutlivesTheTasksOfItsSlot) {
   task_.set_service_id("sid");
   task_.set_slot(2);
   task_.mutable_service_annotations()->set_name("db");
-  (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = "true";
+  conditions::Set(conditions::SlotVolumes::kYes, &task_);
   EXPECT_EQ(OutputOf("echo row >> /data/file"), "");
   Forget();
   EXPECT_EQ(OutputOf("cat /data/file"), "image\nrow\n");
@@ -163,16 +164,16 @@ class ContainerAdoptionTest : public MountsTest {
     ASSERT_TRUE(StartUp().status.ok());
     ASSERT_TRUE(supervisor::Eventually([this] { return Output() == "up\n"; }));
   }
-  void RestartWithLabel(const char* value) {
+  void RestartWithLabel(conditions::SlotVolumes value) {
     Close();
     rig_.Restart();
-    (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = value;
+    conditions::Set(value, &task_);
     ASSERT_TRUE(TryMake().ok());
   }
   void StopAndForget() {
     EXPECT_TRUE(Run(&Controller::Shutdown).status.ok());
     Forget();
-    (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = "true";
+    conditions::Set(conditions::SlotVolumes::kYes, &task_);
   }
   auto Volumes() { return volumes::VolumeClient(rig_.executor()).List(); }
 };
@@ -182,7 +183,7 @@ TEST_P(ContainerAdoptionTest, TheSlotKeepsTheAnonymousVolumesOfARunningContainer
   StartWithoutSlotVolumes();
   const auto process = View().record.process;
   for (int crashes = 0; crashes < 2; ++crashes) {
-    RestartWithLabel(volumes::kAdoptSlotVolumes);
+    RestartWithLabel(conditions::SlotVolumes::kAdopt);
     EXPECT_EQ(Volumes().size(), 3U);
     EXPECT_EQ(Volumes()["db.2.data.0cdb3b25"].slot().target(), "/data");
   }
@@ -196,7 +197,7 @@ TEST_P(ContainerAdoptionTest, TheSlotKeepsTheAnonymousVolumesOfARunningContainer
 TEST_P(ContainerAdoptionTest, AContainerThatHasDiedMeanwhileKeepsItsVolumesToo) {
   StartWithoutSlotVolumes();
   EXPECT_TRUE(Run(&Controller::Terminate).status.ok());
-  RestartWithLabel(volumes::kAdoptSlotVolumes);
+  RestartWithLabel(conditions::SlotVolumes::kAdopt);
   StopAndForget();
   EXPECT_EQ(OutputOf("cat /data/file"), "image\nrow\n");
 }
@@ -204,7 +205,7 @@ TEST_P(ContainerAdoptionTest, AContainerThatHasDiedMeanwhileKeepsItsVolumesToo) 
 TEST_P(ContainerAdoptionTest, TheFilesAreKeptEvenIfTheImageIsGone) {
   StartWithoutSlotVolumes();
   rig_.images.failure = {Code::kNotFound, "gone"};
-  RestartWithLabel(volumes::kAdoptSlotVolumes);
+  RestartWithLabel(conditions::SlotVolumes::kAdopt);
   StopAndForget();
   const auto all = Volumes();
   const auto spare = all.upper_bound("db.2.volume-");
@@ -218,7 +219,7 @@ TEST_P(MountsTest, ANewImageRefillsAVolumeUntilATaskHasWrittenToIt) {
   task_.set_service_id("sid");
   task_.set_slot(2);
   task_.mutable_service_annotations()->set_name("db");
-  (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = "true";
+  conditions::Set(conditions::SlotVolumes::kYes, &task_);
   const auto probe = [this] {
     return volumes::VolumeClient(rig_.executor())
         .Probe(rig_.folder() + "/volumes/db.2.data.0cdb3b25");

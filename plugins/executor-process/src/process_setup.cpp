@@ -6,8 +6,8 @@
 #include <array>
 #include <memory>
 
+#include "model/service.h"
 #include "mount_options/tmpfs.h"
-#include "privileges/network_mode.h"
 #include "supervisor/network_files.h"
 #include "supervisor/task_network.h"
 #include "swarm/task_networks.h"
@@ -40,7 +40,7 @@ Status SetUpOwnNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* 
 
 // Gives the task the host's network, or a namespace of its own that the node's networks connect.
 Status SetUpNetwork(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
-  if (privileges::HasNoNetwork(task.spec())) return SetUpOwnNetwork(task, rules, out);
+  if (model::Of(task).HasNoNetwork()) return SetUpOwnNetwork(task, rules, out);
   bool host = false;
   std::string other;  // the first network other than the host's
   for (const auto& attachment : task.networks()) {
@@ -108,7 +108,7 @@ Status SetUpProcess(const pb::Task& task, const NodeRules& rules, TaskSetup* out
 }  // namespace
 
 std::size_t CountNameFiles(const pb::Task& task) {
-  const bool own_network = privileges::HasNoNetwork(task.spec()) ||
+  const bool own_network = model::Of(task).HasNoNetwork() ||
                            std::ranges::any_of(task.networks(), [](const auto& attachment) {
                              return attachment.network().spec().annotations().name() != "host";
                            });

@@ -6,6 +6,7 @@
 
 #include <fstream>
 
+#include "conditions/task_notes.h"
 #include "process_fixture.h"
 #include "volume_client.h"
 
@@ -72,12 +73,10 @@ class ProcessAdoptionTest : public VolumeStoreTest {
               "; echo up; sleep 3600 & wait");
     ASSERT_TRUE(StartUp().status.ok());
     ASSERT_TRUE(Eventually([this] { return Output() == "up\n"; }));
-    SetLabel(volumes::kAdoptSlotVolumes);
+    conditions::Set(conditions::SlotVolumes::kAdopt, &task_);
     name_ = volumes::WithSlotSource(task_, mount).source();
   }
-  void SetLabel(const char* value) {
-    (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = value;
-  }
+
   void Restart() {
     Close();
     rig_.Restart();
@@ -89,7 +88,7 @@ class ProcessAdoptionTest : public VolumeStoreTest {
     Close();
     container().clear_command();
     container().clear_args();
-    SetLabel("true");
+    conditions::Set(conditions::SlotVolumes::kYes, &task_);
     return OutputOf("cat " + file_);
   }
 
@@ -328,9 +327,10 @@ TEST_F(VolumeStoreTest, AMissingBindFolderIsListedOnlyIfItWasInTmp) {
 // The executor sweeps its own folder when it starts, so this test sweeps a separate folder.
 TEST_F(VolumeStoreTest, ASweepSparesWhatIsMountedInAVolume) {
   EXPECT_EQ(Sh("mkdir -p uploads store/.swarm-tmp-{a,b}/sub; touch uploads/file\n"
-               "mount --bind uploads store/.swarm-tmp-a/sub\n" +
+               "mount --bind uploads store/.swarm-tmp-a/sub\n"
+               "printf '\\5store\\0' > request  # a helper::Request to sweep this folder\n" +
                test::BuildDirectory() +
-               "/bin/swarm-volume sweep store 3>&1 | cat\n"
+               "/bin/swarm-volume sweep 4<request 3>&1 | cat\n"
                "umount store/.swarm-tmp-a/sub; ls uploads; ls -A store"),
             "file\n.swarm-tmp-a\n");
 }
@@ -338,8 +338,7 @@ TEST_F(VolumeStoreTest, ASweepSparesWhatIsMountedInAVolume) {
 TEST_F(VolumeStoreTest, AnotherExecutorsNewVolumeIsOwnedByItsFirstWriter) {
   Sh("mkdir -m 755 other");
   AddMount(pb::Mount::BIND, rig_.folder() + "/other", "/data");
-  (*task_.mutable_annotations()->mutable_labels())[volumes::kBorrowedLabel] =
-      rig_.folder() + "/other";
+  conditions::AddBorrowed(rig_.folder() + "/other", &task_);
   container().set_user("70:70");
   EXPECT_EQ(OutputOf("touch " + rig_.folder() + "/data/file"), "");
 }

@@ -3,18 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "conditions/task_status.h"
+#include "model/service.h"
 #include "swarm/times.h"
 
 namespace swarm::executor_sim {
 namespace {
 
 constexpr int kKilledExitCode = 137;  // 128 + SIGKILL
-
-Duration GraceOf(const pb::Task& task) {
-  const pb::ContainerSpec& container = task.spec().container();
-  if (!container.has_stop_grace_period()) return std::chrono::seconds(10);
-  return ToDuration(container.stop_grace_period());
-}
 
 // All tasks without overrides share this object, because there may be very many of them.
 std::shared_ptr<const Overrides> NoOverrides() {
@@ -37,10 +33,10 @@ SimController::SimController(std::shared_ptr<SimNode> node, const pb::Task& task
       id_(task.id()),
       overrides_(overrides ? std::move(overrides) : NoOverrides()),
       memory_limit_(task.spec().resources().limits().memory_bytes()),
-      grace_(GraceOf(task)) {}
+      grace_(model::Of(task).grace()) {}
 
 Status SimController::Update(const pb::Task& task) noexcept {
-  Post([this, grace = GraceOf(task)] { grace_ = grace; });
+  Post([this, grace = model::Of(task).grace()] { grace_ = grace; });
   return Status::Ok();
 }
 
@@ -115,8 +111,7 @@ void SimController::OnWait() {
   if (container.unhealthy) {
     result.status = {Code::kUnknown, "sim: unhealthy container"};
   } else if (container.exit_code != 0) {
-    result.status = {Code::kUnknown,
-                     "task: non-zero exit (" + std::to_string(container.exit_code) + ")"};
+    result.status = {Code::kUnknown, conditions::ExitError(container.exit_code)};
   }
   Finish(std::move(result));
 }

@@ -7,11 +7,6 @@
 
 namespace swarm::ctl {
 
-template <class Response, class Request>
-Result<Response> CallGateway(Invocation& run, const std::string& method, const Request& request) {
-  return run.client.CallService<Response>("/swarmd.v1.Gateway/" + method, request);
-}
-
 Command GatewayLogsCommand();
 
 }  // namespace swarm::ctl

@@ -9,7 +9,8 @@
 #include "cli/registration.h"
 #include "gateway_calls.h"
 #include "output/listing.h"
-#include "swarmd/v1/gateway.pb.h"
+#include "swarmd/v1/gateway.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -18,8 +19,7 @@ using swarmd::v1::Domain;
 using swarmd::v1::GatewaySettings;
 
 Result<swarmd::v1::ListDomainsResponse> ReadDomains(Invocation& run) {
-  return CallGateway<swarmd::v1::ListDomainsResponse>(run, "ListDomains",
-                                                      swarmd::v1::ListDomainsRequest());
+  return run.client.Call(swarmd::v1::Gateway::kListDomains, swarmd::v1::ListDomainsRequest());
 }
 
 Result<std::string> ReadCredentialFile(Invocation& run, const std::string& flag) {
@@ -73,7 +73,7 @@ Status EnableAuthority(Invocation& run) {
     request.set_server_roots(*roots);
   }
   SWARM_ASSIGN_OR_RETURN(const auto settings,
-                         CallGateway<GatewaySettings>(run, "EnableAuthority", request));
+                         run.client.Call(swarmd::v1::Gateway::kEnableAuthority, request));
   run.out += "Certificates are ordered from " + Escaped(settings.directory()) + "\n";
   if (!settings.terms().empty()) {
     run.out += "By using this CA, you accept its terms: " + Escaped(settings.terms()) + "\n";
@@ -91,7 +91,7 @@ Status ChooseGatewayNodes(Invocation& run) {
     swarmd::v1::SetGatewayConstraintsRequest request;
     for (const std::string& one : run.flags.Strings("constraint")) request.add_constraints(one);
     SWARM_RETURN_IF_ERROR(
-        CallGateway<GatewaySettings>(run, "SetGatewayConstraints", request).status());
+        run.client.Call(swarmd::v1::Gateway::kSetGatewayConstraints, request).status());
   }
   SWARM_ASSIGN_OR_RETURN(const auto found, ReadDomains(run));
   const auto& constraints = found.settings().constraints();
@@ -106,7 +106,7 @@ Status ChooseGatewayNodes(Invocation& run) {
 // Warns if a trusted range includes an address that tasks share. Tasks reach their own node from an
 // address in 169.254.63.0/24, and other nodes from their own node's address.
 void WarnOfSharedAddresses(Invocation& run, const swarmd::v1::TrustedProxies& trusted) {
-  const auto nodes = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  const auto nodes = run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
   const auto of_tasks = base::IpPrefix::Parse("169.254.63.0/24");
   for (const std::string& text : trusted.ranges()) {
     const auto range = base::IpPrefix::Parse(text);
@@ -117,8 +117,8 @@ void WarnOfSharedAddresses(Invocation& run, const swarmd::v1::TrustedProxies& tr
     };
     if (range->bits == 0) {
       run.Warn(
-          "every client that reaches a node can now forge its address, also for "
-          "swarm.domain.allow");
+          "every client that reaches a node can now forge its address, "
+          "also for swarm.domain.allow");
     } else if (range->Contains(of_tasks->address) || of_tasks->Contains(range->address) ||
                (nodes.ok() && std::ranges::any_of(nodes->nodes(), is_inside))) {
       run.Warn(text +
@@ -139,7 +139,8 @@ Status TrustProxies(Invocation& run) {
   if (names_any ? run.flags.Bool("none") : request.proxy_protocol())
     return run.Misused("give either the ranges and services, or only --none");
   if (names_any || run.flags.Bool("none"))
-    SWARM_RETURN_IF_ERROR(CallGateway<GatewaySettings>(run, "SetTrustedProxies", request).status());
+    SWARM_RETURN_IF_ERROR(
+        run.client.Call(swarmd::v1::Gateway::kSetTrustedProxies, request).status());
   SWARM_ASSIGN_OR_RETURN(const auto found, ReadDomains(run));
   const swarmd::v1::TrustedProxies& trusted = found.settings().trusted();
   std::vector<std::string> senders(trusted.ranges().begin(), trusted.ranges().end());
@@ -155,9 +156,8 @@ Status TrustProxies(Invocation& run) {
 
 Status PrintLocalRoot(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("root"));
-  SWARM_ASSIGN_OR_RETURN(const auto root,
-                         CallGateway<swarmd::v1::GetLocalRootResponse>(
-                             run, "GetLocalRoot", swarmd::v1::GetLocalRootRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto root, run.client.Call(swarmd::v1::Gateway::kGetLocalRoot,
+                                                          swarmd::v1::GetLocalRootRequest()));
   run.out += root.certificate();
   return Status::Ok();
 }

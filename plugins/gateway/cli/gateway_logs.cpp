@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "gateway_calls.h"
 #include "output/listing.h"
-#include "swarmd/v1/gateway.pb.h"
+#include "swarmd/v1/gateway.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -40,7 +40,7 @@ Status ShowGatewayLogs(Invocation& run) {
   for (bool first = true;
        first || (run.flags.Bool("follow") && run.environment.pause(std::chrono::seconds(1)));
        first = false) {
-    auto answer = CallGateway<swarmd::v1::ListRequestsResponse>(run, "ListRequests", request);
+    auto answer = run.client.Call(swarmd::v1::Gateway::kListRequests, request);
     if (!first && answer.status().code() == Code::kResourceExhausted) continue;
     if (!first && answer.status().code() == Code::kUnavailable) {
       answer = swarmd::v1::ListRequestsResponse();

@@ -1,7 +1,7 @@
 #include "dns_records.h"
 
 #include <absl/strings/str_replace.h>
-#include <sys/wait.h>
+#include <unistd.h>
 #include <algorithm>
 #include <filesystem>
 #include "base/child_process.h"
@@ -67,14 +67,13 @@ Result<LexiconOutcome> RunLexicon(const AcmeSession& session,
   base::SpawnOptions options = LexiconWith(session.account());
   options.command.insert(options.command.end(), arguments.begin(), arguments.end());
   options.descriptors = {base::kDevNull, output.get(), output.get()};
-  const pid_t child = base::Spawn(std::move(options));
-  if (child < 0)
+  base::ChildProcess child = base::Spawn(std::move(options));
+  if (!child)
     return Status(Code::kUnavailable,
                   "the leader cannot start lexicon through util-linux's setpriv");
-  int status = -1;
-  while (waitpid(child, &status, WNOHANG) == 0) {
-    if (!session.Sleep(std::chrono::milliseconds(50)).ok()) base::WaitForChild(child, {});
+  while (!child.HasEnded() && session.Sleep(std::chrono::milliseconds(50)).ok()) {
   }
+  const std::optional<int> status = child.Wait(std::chrono::milliseconds(0));
   const auto lines = base::SplitNonEmpty(base::ReadMemoryFile(output, 100'000), "\n");
   std::string last = lines.empty() ? "no output" : lines.back();
   return LexiconOutcome{status == 0, std::move(last)};

@@ -6,9 +6,9 @@
 
 #include "domains/label.h"
 #include "kit/caller.h"
+#include "model/service.h"
 #include "privileges/grant.h"
 #include "privileges/labels.h"
-#include "privileges/network_mode.h"
 #include "privileges/publish_addresses.h"
 #include "site_routes.h"
 #include "swarm/store.h"
@@ -33,12 +33,12 @@ Status CheckAlone(const pb::ServiceSpec& spec, const Reader* objects) {
   const auto routes = domains::Parse(*label);
   if (!routes.ok()) return Refused(spec, routes.status().message());
   if (routes->empty()) return Status::Ok();
-  if (spec.has_replicated_job() || spec.has_global_job()) {
+  if (model::Of(spec).IsJob()) {
     return Refused(spec,
                    "a job cannot have a domain, because its tasks exit; remove the label "
                    "swarm.domain, or make it a replicated or global service");
   }
-  if (privileges::HasNoNetwork(spec.task()) || IsOnHostNetwork(spec, objects)) {
+  if (model::Of(spec).HasNoNetwork() || IsOnHostNetwork(spec, objects)) {
     return Refused(spec,
                    "a domain reaches tasks through the routing mesh, which tasks with the network "
                    "mode host or none cannot join; remove that mode, or the label swarm.domain");
@@ -90,9 +90,9 @@ Status CheckHeaderNames(const ServiceRequest& request) {
   for (const auto& service : services) {
     const auto stored = ReadRuleLabels(service->spec(), false);
     if (!stored.ok()) continue;
-    const std::string stack = StackOf(service->spec().annotations());
+    const std::string& stack = model::StackOf(*service);
     const bool is_own =
-        caller.stacks.empty() ? stack == StackOf(request.spec.annotations()) : caller.Sees(stack);
+        caller.stacks.empty() ? stack == model::StackOf(request.spec) : caller.Sees(stack);
     for (const auto& header : stored->common.headers()) {
       names.insert(header.name());
       if (is_own) of_team.insert(header.name());
@@ -126,10 +126,7 @@ Status CheckRules(const pb::ServiceSpec& spec, const Reader* objects) {
 
 // Describes `other` for an error message, without revealing names outside the caller's stacks.
 std::string NameFor(const CallContext* caller, const pb::ServiceSpec& other) {
-  const auto& labels = other.annotations().labels();
-  const auto stack = labels.find(access::kStackLabel);
-  const bool seen = caller == nullptr ||
-                    access::CallerOf(*caller).Sees(stack != labels.end() ? stack->second : "");
+  const bool seen = caller == nullptr || access::CallerOf(*caller).Sees(model::StackOf(other));
   return seen ? "service " + other.annotations().name() : "a service outside of your stacks";
 }
 
@@ -194,8 +191,8 @@ Status DomainAdmission::Check(const ServiceRequest& request) noexcept {
   if (!adds || request.objects == nullptr) return Status::Ok();
   std::string conflict;
   SWARM_RETURN_IF_ERROR(
-      request.objects->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-        const pb::ServiceSpec& other = static_cast<const pb::Service&>(*message).spec();
+      request.objects->ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
+        const pb::ServiceSpec& other = service.spec();
         if (other.annotations().name() == spec.annotations().name()) return true;
         conflict = Conflict(added, other, request.caller);
         return conflict.empty();

@@ -4,8 +4,8 @@
 #include <tuple>
 #include <utility>
 
-#include "kit/caller.h"
 #include "mesh/ports.h"
+#include "model/stack.h"
 
 namespace swarm::gateway {
 namespace {
@@ -17,11 +17,6 @@ auto AgeOf(const Claim& claim) {
 
 }  // namespace
 
-std::string StackOf(const pb::Annotations& annotations) {
-  const auto found = annotations.labels().find(access::kStackLabel);
-  return found == annotations.labels().end() ? "" : found->second;
-}
-
 const Claim& HolderOf(const std::vector<Claim>& claims, const std::string& path) {
   return *std::ranges::find_if(claims, [&](const Claim& one) { return one.route.path == path; });
 }
@@ -29,7 +24,7 @@ const Claim& HolderOf(const std::vector<Claim>& claims, const std::string& path)
 std::string OwnerOf(const std::vector<Claim>& claims) {
   const auto whole =
       std::ranges::find_if(claims, [](const Claim& one) { return one.route.path.empty(); });
-  return StackOf((whole != claims.end() ? *whole : claims.front()).service->spec().annotations());
+  return model::StackOf(*(whole != claims.end() ? *whole : claims.front()).service);
 }
 
 std::vector<std::string> DomainTable::Put(const ServicePtr& service) {

@@ -20,9 +20,6 @@ struct Claim {
   std::uint16_t mesh_port = 0;
 };
 
-// Returns the name of the object's stack, or "" if the object belongs to no stack.
-std::string StackOf(const pb::Annotations& annotations);
-
 // Returns the first of a host's claims with this path, which is the claim that gets the requests.
 const Claim& HolderOf(const std::vector<Claim>& claims, const std::string& path);
 

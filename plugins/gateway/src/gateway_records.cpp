@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "model/service.h"
 #include "pki/text_keys.h"
 
 namespace swarm::gateway {
@@ -43,9 +44,8 @@ namespace {
 void AddUnservedStacks(const View& view, const Problem& cause, std::vector<Problem>* out) {
   std::set<std::string> stacks;
   const auto services = view.Find<pb::Service>(By::All());
-  for (const ServicePtr& service : *services) {
-    if (domains::LabelOf(service->spec()) != nullptr)
-      stacks.insert(StackOf(service->spec().annotations()));
+  for (const auto& service : *services) {
+    if (model::Of(*service).Has(option::kDomain)) stacks.insert(model::StackOf(*service));
   }
   stacks.erase("");
   for (const std::string& stack : stacks) {

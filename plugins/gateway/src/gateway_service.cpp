@@ -10,6 +10,7 @@
 #include "kit/text.h"
 #include "rule_labels.h"
 #include "site_keeper.h"
+#include "swarmd/v1/gateway.calls.h"
 
 namespace swarm::gateway {
 namespace {
@@ -72,19 +73,16 @@ Result<api::GatewaySettings> SettingsOf(const api::EnableAuthorityRequest& reque
 
 GatewayService::GatewayService(ComponentContext& context, Router& router, SiteKeeper& keeper,
                                AcmeClient& acme)
-    : context_(context),
-      keeper_(keeper),
-      acme_(acme),
-      methods_(context, router, "swarmd.v1.Gateway") {}
+    : context_(context), keeper_(keeper), acme_(acme), methods_(context, router) {}
 
 void GatewayService::Open() {
-  methods_.Add("ListDomains", this, &GatewayService::List);
-  methods_.Add("ListRequests", &keeper_.queries(), &RequestQueries::List);
-  methods_.Add("SetTrustedProxies", this, &GatewayService::Trust);
-  methods_.Add("GetLocalRoot", this, &GatewayService::Root);
-  methods_.Add("EnableAuthority", this, &GatewayService::Enable);
-  methods_.Add("DisableAuthority", this, &GatewayService::Disable);
-  methods_.Add("SetGatewayConstraints", this, &GatewayService::Constrain);
+  methods_.Add(api::Gateway::kListDomains, this, &GatewayService::List);
+  methods_.Add(api::Gateway::kListRequests, &keeper_.queries(), &RequestQueries::List);
+  methods_.Add(api::Gateway::kSetTrustedProxies, this, &GatewayService::Trust);
+  methods_.Add(api::Gateway::kGetLocalRoot, this, &GatewayService::Root);
+  methods_.Add(api::Gateway::kEnableAuthority, this, &GatewayService::Enable);
+  methods_.Add(api::Gateway::kDisableAuthority, this, &GatewayService::Disable);
+  methods_.Add(api::Gateway::kSetGatewayConstraints, this, &GatewayService::Constrain);
 }
 
 Status GatewayService::List(const CallContext& call, const api::ListDomainsRequest& /*request*/,

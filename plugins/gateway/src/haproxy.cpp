@@ -9,7 +9,6 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 
 #include <array>
 #include <cerrno>
@@ -101,7 +100,7 @@ base::Fd Haproxy::Connect() const {
 }
 
 bool Haproxy::IsRunning() {
-  std::erase_if(children_, [](pid_t child) { return waitpid(child, nullptr, WNOHANG) != 0; });
+  std::erase_if(children_, [](const base::ChildProcess& child) { return child.HasEnded(); });
   const base::Fd socket = Connect();
   // Any other error means that the process exists, but hangs with a full backlog.
   if (!socket) return errno != ENOENT && errno != ECONNREFUSED;
@@ -145,7 +144,7 @@ Status Haproxy::Start(const WantedSites& wanted) {
   }
   // Limit the number of replaced processes, because a WebSocket can keep each of them alive for a
   // day.
-  if (children_.size() > kMostProcesses) kill(children_.front(), SIGKILL);
+  if (children_.size() > kMostProcesses) children_.front().Signal(SIGKILL);
   return status;
 }
 
@@ -167,24 +166,25 @@ Status Haproxy::Spawn(const Listeners& listeners, const StartFiles& files,
   std::vector<std::string> command = {options_.program, "-C", options_.folder, "-f", config_path};
   // With -sf, the new process tells the old process to drain, even if swarmd dies now.
   if (earlier != 0) command.insert(command.end(), {"-sf", std::to_string(earlier)});
-  const pid_t child = base::Spawn({.command = std::move(command),
-                                   .descriptors = std::move(descriptors),
-                                   .own_process_group = true});
-  if (child < 0) return SystemError("cannot start " + options_.program);
-  return AwaitStart(child, output);
+  base::ChildProcess child = base::Spawn({.command = std::move(command),
+                                          .descriptors = std::move(descriptors),
+                                          .own_process_group = true,
+                                          .outlives_owner = true});
+  if (!child) return SystemError("cannot start " + options_.program);
+  return AwaitStart(std::move(child), output);
 }
 
-Status Haproxy::AwaitStart(pid_t child, const base::Fd& output) {
+Status Haproxy::AwaitStart(base::ChildProcess child, const base::Fd& output) {
   bool ended = false;
   const bool settled = Await(kStartTimeout, [&] {
-    ended = waitpid(child, nullptr, WNOHANG) != 0;
-    return ended || (IsRunning() && pid_ == child && Ask("show version").ok());
+    ended = child.HasEnded();
+    return ended || (IsRunning() && pid_ == child.pid() && Ask("show version").ok());
   });
-  if (!settled) base::WaitForChild(child, 0ms);
+  if (!settled) child.Wait(0ms);
   if (ended || !settled) {
     return {Code::kUnavailable, options_.program + " does not start: " + Alerts(output)};
   }
-  children_.push_back(child);
+  children_.push_back(std::move(child));
   return Status::Ok();
 }
 

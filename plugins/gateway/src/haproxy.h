@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/child_process.h"
 #include "base/fd.h"
 #include "haproxy_config.h"
 #include "listeners.h"
@@ -53,12 +54,12 @@ class Haproxy {
   base::Fd Connect() const;
   Status Spawn(const Listeners& listeners, const StartFiles& files, std::optional<UserIds> ids,
                const WantedSites& wanted, pid_t earlier);
-  Status AwaitStart(pid_t child, const base::Fd& output);
+  Status AwaitStart(base::ChildProcess child, const base::Fd& output);
   bool Signal(int signal);
 
   const HaproxyOptions options_;
-  pid_t pid_ = 0;                // of the process that was last seen at the socket
-  std::vector<pid_t> children_;  // child processes that are not reaped yet
+  pid_t pid_ = 0;                             // of the process that was last seen at the socket
+  std::vector<base::ChildProcess> children_;  // child processes that are not reaped yet
 };
 
 }  // namespace swarm::gateway

@@ -6,8 +6,7 @@
 #include <limits>
 #include <string>
 
-#include <absl/time/time.h>
-
+#include "base/time_text.h"
 #include "swarm/runtime.h"
 
 namespace swarm::gateway {
@@ -24,8 +23,6 @@ inline Millis ToMillis(WallTime time) {
   return std::chrono::floor<std::chrono::milliseconds>(time).time_since_epoch().count();
 }
 
-inline std::string DateText(Millis time) {
-  return absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::FromUnixMillis(time), absl::UTCTimeZone());
-}
+inline std::string DateText(Millis time) { return base::MinuteText(time / kSecond); }
 
 }  // namespace swarm::gateway

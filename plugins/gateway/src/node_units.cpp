@@ -8,6 +8,8 @@
 #include "kit/stream_handler.h"
 #include "site_follower.h"
 #include "swarm/gateway.h"
+#include "swarm/rpc_typed.h"
+#include "swarmd/v1/gateway_nodes.calls.h"
 
 namespace swarm::gateway {
 namespace {
@@ -48,8 +50,8 @@ void NodeGateway::Start(Function<void(Status)> done) noexcept {
   // Register the method and drop the registration at once: a method that was ever registered
   // answers Unavailable, not Unimplemented. Thus a new leader whose component has not begun yet is
   // not mistaken for a leader without this plugin.
-  done(context_.router()
-           .Register(kFollowSites, kit::MakeStreamHandler([](const ServerStreamPtr&) {}))
+  done(RegisterMethod(context_.router(), swarmd::v1::GatewayNodes::kFollowSites,
+                      [](const ServerStreamPtr&) {})
            .status());
 }
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "domain_table.h"
-#include "domains/certificates.h"
+#include "model/service.h"
 #include "service/payload_version.h"
 
 namespace swarm::gateway {
@@ -16,9 +16,7 @@ namespace {
 bool IsMounted(const Reader& store, const std::string& secret_id, const std::string& stack) {
   const auto users = store.Find<pb::Service>(By::ReferencedSecret(secret_id));
   return users.ok() && std::ranges::any_of(*users, [&stack](const ServicePtr& service) {
-           const pb::ServiceSpec& spec = service->spec();
-           return !spec.has_replicated_job() && !spec.has_global_job() &&
-                  StackOf(spec.annotations()) == stack;
+           return !model::Of(*service).IsJob() && model::StackOf(*service) == stack;
          });
 }
 
@@ -35,7 +33,7 @@ bool IsSuperseded(const OwnCertificate& own, const std::vector<const OwnCertific
 }
 
 bool OwnCertificates::IsCertificateSecret(const pb::Secret& secret) {
-  return secret.spec().annotations().labels().count(domains::kCertificateLabel) != 0;
+  return option::kCertificate.In(secret.spec().annotations()).has_value();
 }
 
 void OwnCertificates::Read(const Reader& store, const std::string& id) {
@@ -49,12 +47,10 @@ void OwnCertificates::Read(const Reader& store, const std::string& id) {
   if (secret == nullptr || !IsCertificateSecret(*secret)) return;
   OwnCertificate& own = all_[id];
   own.secret_name = secret->spec().annotations().name();
-  own.stack = StackOf(secret->spec().annotations());
+  own.stack = model::StackOf(*secret);
   own.name_in_stack = services::NameInStack(*secret);
   own.is_mounted = IsMounted(store, id, own.stack);
-  const auto& labels = secret->spec().annotations().labels();
-  if (labels.contains(services::kDeployedLabel))
-    own.deployed_at = labels.at(services::kDeployedLabel);
+  own.deployed_at = option::kVersionDeployed.In(secret->spec().annotations()).value_or("");
   if (secret->spec().has_driver()) {
     own.fault = "has a driver, but the gateway reads only stored values";
   } else if (auto bundle = ReadBundle(secret->spec().data()); bundle.ok()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "bundle.h"
 #include "kit/caller.h"
+#include "model/stack.h"
 #include "request_log.h"
 
 namespace swarm::gateway {
@@ -44,8 +45,7 @@ Status RequestQueries::List(const CallContext& call, const api::ListRequestsRequ
         NamesCovering(host).back() != request.host())
       continue;
     for (const Claim& claim : claims) {
-      if (caller.Sees(StackOf(claim.service->spec().annotations())))
-        services.insert(claim.service->id());
+      if (caller.Sees(model::StackOf(*claim.service))) services.insert(claim.service->id());
     }
   }
   if (query.restricted()) query.mutable_service_ids()->Assign(services.begin(), services.end());

@@ -1,18 +1,21 @@
 #include "rule_labels.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <charconv>
 #include <set>
-#include "automation/labels.h"
+#include <string_view>
+
 #include "base/ip_address.h"
 #include "base/strings.h"
-
 #include "kit/text.h"
+#include "model/option_check.h"
 
 namespace swarm::gateway {
 namespace {
 
-using automation::Labels;
+using model::OptionCheck;
 using Routes = std::vector<domains::Route>;
 
 constexpr std::size_t kMostRanges = 200;
@@ -25,42 +28,48 @@ bool HasControlCharacter(std::string_view text) {
   return std::ranges::any_of(text, [](unsigned char c) { return c < ' ' || c == 127; });
 }
 
-std::vector<std::string> ListIn(Labels& labels, const char* name,
+bool HasRuleLabels(const model::Service& service) {
+  static const std::string kRulePrefix = fmt::format("{}.", option::kDomain.key);
+  return !service.MembersOf({.key = kRulePrefix, .places = option::kDomain.places}).empty();
+}
+
+std::vector<std::string> ListIn(const model::Service& service,
+                                const option::Option<std::string_view>& list, OptionCheck& check,
                                 std::size_t most = kMostListItems) {
-  const auto text = labels.Text(name);
+  const auto text = service.Get(list);
   auto items = base::SplitNonEmpty(text.value_or(""), ", \t\r\n");
   if (!text || (!items.empty() && items.size() <= most)) return items;
-  labels.Refuse(name, "list 1 to " + std::to_string(most) + " items");
+  check.Refuse(list, fmt::format("list 1 to {} items", most));
   return {};
 }
 
-void ReadProtection(const pb::ServiceSpec& spec, const Routes& routes, Labels& labels,
+void ReadProtection(const model::Service& service, const Routes& routes, OptionCheck& check,
                     RuleLabels* out) {
-  if (const auto name = labels.Text("password")) {
+  if (const auto name = service.Get(option::kDomainPassword)) {
     // Only the service's own secrets qualify: it may read them, and they cannot be removed while in
     // use.
-    for (const pb::SecretReference& secret : spec.task().container().secrets()) {
+    for (const pb::SecretReference& secret : service.container().secrets()) {
       if (secret.secret_name() == *name || base::Split(secret.file().name(), '/').back() == *name)
         out->password_secret_id = secret.secret_id().empty() ? "planned" : secret.secret_id();
     }
     if (out->password_secret_id.empty())
-      labels.Refuse("password",
-                    "name one of the service's `secrets` (--secret-add), with lines USER:PASSWORD");
+      check.Refuse(option::kDomainPassword,
+                   "name one of the service's `secrets` (--secret-add), with lines USER:PASSWORD");
   }
-  const auto ranges = ParseRanges(ListIn(labels, "allow", kMostRanges));
+  const auto ranges = ParseRanges(ListIn(service, option::kDomainAllow, check, kMostRanges));
   ranges.ok() ? out->common.mutable_allowed()->Assign(ranges->begin(), ranges->end())
-              : labels.Refuse("allow", ranges.status().message());
-  for (std::string path : ListIn(labels, "protect")) {
+              : check.Refuse(option::kDomainAllow, ranges.status().message());
+  for (std::string path : ListIn(service, option::kDomainProtect, check)) {
     if (path.ends_with('/')) path.pop_back();
     const auto overlaps = [&path](const domains::Route& route) {
       return IsWithin(path, route.path) || IsWithin(route.path, path);
     };
     if (!domains::IsPath(path) || (path + "/").find("./") != std::string::npos ||
         std::ranges::none_of(routes, overlaps))
-      labels.Refuse("protect", "list the paths as they appear in requests, such as " +
-                                   routes.front().path + "/admin");
+      check.Refuse(option::kDomainProtect, "list the paths as they appear in requests, such as " +
+                                               routes.front().path + "/admin");
     if (!out->protects())
-      labels.Refuse("protect", "add swarm.domain.password or swarm.domain.allow");
+      check.Refuse(option::kDomainProtect, "add swarm.domain.password or swarm.domain.allow");
     out->protected_paths.push_back(path);
   }
 }
@@ -86,20 +95,22 @@ std::optional<domains::Route> AddressIn(const std::string& text) {
   return parsed.ok() && parsed->size() == 1 ? std::optional(parsed->front()) : std::nullopt;
 }
 
-void ReadRedirects(const Routes& routes, Labels& labels, RuleLabels* out) {
-  for (const std::string& item : ListIn(labels, "redirect")) {
+void ReadRedirects(const model::Service& service, const Routes& routes, OptionCheck& check,
+                   RuleLabels* out) {
+  for (const std::string& item : ListIn(service, option::kDomainRedirect, check)) {
     const std::vector<std::string> sides = base::Split(item, '=');
     const auto from = AddressIn(sides.front());
     const auto to = AddressIn(sides.back());
     if (sides.size() != 2 || !from || !to || to->host.starts_with('*'))
-      return labels.Refuse("redirect", "write FROM=TO, as in www.example.com=example.com");
+      return check.Refuse(option::kDomainRedirect,
+                          "write FROM=TO, as in www.example.com=example.com");
     const auto covers = [&](const domains::Route& route) {
       return route.host == from->host && IsWithin(from->path, route.path);
     };
     if (std::ranges::none_of(routes, covers))
-      labels.Refuse("redirect", "add " + from->host + ":" + std::to_string(routes.front().port) +
-                                    from->path +
-                                    " to swarm.domain too, so that it gets a certificate");
+      check.Refuse(option::kDomainRedirect,
+                   "add " + from->host + ":" + std::to_string(routes.front().port) + from->path +
+                       " to swarm.domain too, so that it gets a certificate");
     out->redirects.push_back({from->host, from->path, to->host + to->path});
   }
   for (const RuleLabels::Redirect& first : out->redirects) {
@@ -107,21 +118,21 @@ void ReadRedirects(const Routes& routes, Labels& labels, RuleLabels* out) {
       return IsWithin(first.target, next.host + next.path);
     };
     if (std::ranges::any_of(out->redirects, follows))
-      labels.Refuse("redirect", "name a target that is not redirected itself");
+      check.Refuse(option::kDomainRedirect, "name a target that is not redirected itself");
   }
 }
 
-void ReadRateLimit(Labels& labels, api::RouteRules* out) {
-  const auto text = labels.Text("rate-limit");
+void ReadRateLimit(const model::Service& service, OptionCheck& check, api::RouteRules* out) {
+  const auto text = service.Get(option::kDomainRateLimit);
   if (!text) return;
   std::uint32_t limit = 0;
-  const std::string unit = base::ToLower(
-      base::Trim(std::from_chars(text->data(), text->data() + text->size(), limit).ptr));
+  const char* rest = std::from_chars(text->begin(), text->end(), limit).ptr;
+  const std::string unit = base::ToLower(base::Trim(std::string_view(rest, text->end())));
   out->set_rate_limit(limit);
   out->set_rate_per_minute(unit == "/m" || unit == "/min" || unit == "/minute");
   if (limit == 0 ||
       !(out->rate_per_minute() || unit == "/s" || unit == "/sec" || unit == "/second"))
-    labels.Refuse("rate-limit", "write a rate such as 20/s or 300/m");
+    check.Refuse(option::kDomainRateLimit, "write a rate such as 20/s or 300/m");
 }
 
 Status AddHeader(const std::string& name, std::string_view value, api::RouteRules* out) {
@@ -148,47 +159,34 @@ Status AddHeader(const std::string& name, std::string_view value, api::RouteRule
 }  // namespace
 
 Result<RuleLabels> ReadRuleLabels(const pb::ServiceSpec& spec, bool strict) {
-  std::map<std::string, std::string> given;
-  for (const auto* labels : {&spec.annotations().labels(), &spec.task().container().labels()}) {
-    for (const auto& [key, value] : *labels) {
-      if (key.starts_with(kRulePrefix)) given.try_emplace(key.substr(kRulePrefix.size()), value);
-    }
-  }
+  const model::Service service = model::Of(spec);
   RuleLabels out;
-  if (given.empty()) return out;
+  if (!HasRuleLabels(service)) return out;
   const Routes routes = domains::RoutesOf(spec);
   if (routes.empty())
     return Status(Code::kInvalidArgument,
                   "the labels under swarm.domain. need the label swarm.domain=DOMAIN:PORT; add "
                   "that, or remove them");
-  pb::ServiceSpec plain;
-  plain.mutable_annotations()->set_name(spec.annotations().name());
-  for (const auto& [name, value] : given) {
-    if (name.starts_with("header.")) {
-      SWARM_RETURN_IF_ERROR(AddHeader(name.substr(name.find('.') + 1), value, &out.common));
-    } else if (strict || std::ranges::count(kRuleLabels, name) > 0) {
-      (*plain.mutable_annotations()->mutable_labels())[std::string(kRulePrefix) + name] = value;
-    }
-  }
-  Labels labels(plain, domains::kLabel);
-  (void)labels.Text("header.NAME");  // for the list of known labels in an error
-  ReadProtection(spec, routes, labels, &out);
-  ReadRedirects(routes, labels, &out);
-  ReadRateLimit(labels, &out.common);
-  out.common.set_compress(labels.Flag("compress").value_or(false));
-  out.common.set_grpc(labels.Flag("grpc").value_or(false));
-  out.strip_prefix = labels.Flag("strip-prefix").value_or(false);
-  out.sticky = labels.Flag("sticky").value_or(false);
-  out.own_challenges = labels.Flag("own-challenges").value_or(false);
+  for (const auto& [name, value] : service.MembersOf(option::kDomainHeader))
+    SWARM_RETURN_IF_ERROR(AddHeader(name, value, &out.common));
+  OptionCheck check(service, "gateway");
+  ReadProtection(service, routes, check, &out);
+  ReadRedirects(service, routes, check, &out);
+  ReadRateLimit(service, check, &out.common);
+  out.common.set_compress(service.Value(option::kDomainCompress));
+  out.common.set_grpc(service.Value(option::kDomainGrpc));
+  out.strip_prefix = service.Value(option::kDomainStripPrefix);
+  out.sticky = service.Value(option::kDomainSticky);
+  out.own_challenges = service.Value(option::kDomainOwnChallenges);
   if (strict && out.strip_prefix &&
       std::ranges::all_of(routes, [](const auto& route) { return route.path.empty(); }))
-    labels.Refuse("strip-prefix",
-                  "name the prefix in swarm.domain, as in shop.example.com:8000/api");
+    check.Refuse(option::kDomainStripPrefix,
+                 "name the prefix in swarm.domain, as in shop.example.com:8000/api");
   if (HasWayAroundProtection(routes, out))
-    labels.Refuse("protect",
-                  "give all entries of swarm.domain the same path, because a different path would "
-                  "bypass the protection");
-  SWARM_RETURN_IF_ERROR(labels.Finish());
+    check.Refuse(option::kDomainProtect,
+                 "give all entries of swarm.domain the same path, because a different path would "
+                 "bypass the protection");
+  SWARM_RETURN_IF_ERROR(strict ? check.Finish() : check.error());
   return out;
 }
 

@@ -11,12 +11,6 @@
 
 namespace swarm::gateway {
 
-inline constexpr std::string_view kRulePrefix = "swarm.domain.";
-// The last entry is a prefix, which is followed by the name of a header.
-inline constexpr const char* kRuleLabels[] = {
-    "password",   "allow",  "protect", "redirect",       "strip-prefix", "compress",
-    "rate-limit", "sticky", "grpc",    "own-challenges", "header."};
-
 struct RuleLabels {
   struct Redirect {
     std::string host;

@@ -8,6 +8,7 @@
 #include "conditions/names.h"
 #include "kit/caller.h"
 #include "kit/stream_handler.h"
+#include "swarmd/v1/gateway_nodes.calls.h"
 
 namespace swarm::gateway {
 namespace {
@@ -34,9 +35,7 @@ struct SiteFeed::Follower {
 };
 
 SiteFeed::SiteFeed(ComponentContext& context, Router& router, Function<void()> on_report)
-    : context_(context),
-      on_report_(std::move(on_report)),
-      methods_(context, router, "swarmd.v1.GatewayNodes") {}
+    : context_(context), on_report_(std::move(on_report)), methods_(context, router) {}
 
 SiteFeed::~SiteFeed() {
   methods_.Clear();
@@ -47,7 +46,7 @@ SiteFeed::~SiteFeed() {
 
 void SiteFeed::Open() {
   const auto accept = [this](const ServerStreamPtr& stream) { Accept(stream); };
-  methods_.Add("FollowSites", kit::MakeStreamHandler(context_.Bind(accept)));
+  methods_.Add(api::GatewayNodes::kFollowSites, context_.Bind(accept));
 }
 
 void SiteFeed::Put(api::Site site) {
@@ -83,7 +82,7 @@ void SiteFeed::SetConstraints(std::vector<constraint::Constraint> constraints) {
 void SiteFeed::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table != Table::kNode) continue;
-    const auto found = followers_.find(static_cast<const pb::Node&>(*event.object).id());
+    const auto found = followers_.find(event.As<pb::Node>()->id());
     if (found != followers_.end()) ApplyConstraints(*found->second, *context_.Read());
     on_report_();
   }
@@ -103,8 +102,8 @@ bool SiteFeed::HasProxies() const {
 
 bool SiteFeed::AllowsAnyNode() const {
   bool found = false;
-  (void)context_.Read()->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& node) {
-    found = constraint::Match(constraints_, static_cast<const pb::Node&>(*node));
+  (void)context_.Read()->ForEach<pb::Node>(By::All(), [&](const pb::Node& stored) {
+    found = constraint::Match(constraints_, stored);
     return !found;
   });
   return found;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "swarm/bind.h"
+#include "swarmd/v1/gateway_nodes.calls.h"
 
 namespace swarm::gateway {
 namespace {
@@ -19,10 +20,8 @@ SiteFollower::SiteFollower(InstanceContext& context, std::shared_ptr<Loop> loop,
       log_(context.logger()),
       runtime_(context.runtime()),
       proxy_(context, *loop_, std::move(options)),
-      stream_(loop_, log_,
-              {.method = kFollowSites,
-               .silence_timeout = kSilenceTimeout,
-               .on_open = [this] { session_ = {}; }},
+      stream_(loop_, log_, api::GatewayNodes::kFollowSites,
+              {.silence_timeout = kSilenceTimeout, .on_open = [this] { session_ = {}; }},
               [this](const auto& changes) {
                 if (!changes->keepalive()) Apply(*changes);
                 if (changes->has_query()) Answer(changes->query());

@@ -16,8 +16,6 @@
 
 namespace swarm::gateway {
 
-inline constexpr char kFollowSites[] = "/swarmd.v1.GatewayNodes/FollowSites";
-
 class SiteFollower {
  public:
   SiteFollower(InstanceContext& context, std::shared_ptr<Loop> loop, HaproxyOptions options);

@@ -67,16 +67,14 @@ void SiteKeeper::Begin(const ViewPtr& view) {
     reviews_.Set(name, 0);
   }
   // Searches for all objects do not fail.
-  (void)view->FindMessages(Table::kSecret, By::All(), [this](const MessagePtr& message) {
-    const auto& secret = static_cast<const pb::Secret&>(*message);
+  (void)view->ForEach<pb::Secret>(By::All(), [this](const pb::Secret& secret) {
     if (OwnCertificates::IsCertificateSecret(secret)) unread_secrets_.insert(secret.id());
-    return true;
   });
-  (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
-    const auto service = std::static_pointer_cast<const pb::Service>(message);
-    for (const std::string& host : table_.Put(service)) reviews_.Set(host, 0);
-    return true;
-  });
+  (void)view->ForEach<pb::Service>(By::All(),
+                                   [this](const std::shared_ptr<const pb::Service>& service) {
+                                     for (const std::string& host : table_.Put(service))
+                                       reviews_.Set(host, 0);
+                                   });
   LoadSettings();
   service_.Open();
   Step();
@@ -86,15 +84,15 @@ void SiteKeeper::OnCommit(const Commit& commit) {
   feed_.OnCommit(commit);
   for (const Event& event : commit.events) {
     if (event.table == Table::kService) {
-      const auto service = std::static_pointer_cast<const pb::Service>(event.object);
+      const auto service = event.Shared<pb::Service>();
       const bool removed = event.change == Change::kRemove;
       for (const auto& host : removed ? table_.Remove(service->id()) : table_.Put(service)) {
         reviews_.Set(host, 0);
       }
       // The service may have changed to another version of a certificate's secret.
-      for (const MessagePtr& version : {event.object, event.old_object}) {
+      for (const pb::Service* version : {service.get(), event.OldAs<pb::Service>()}) {
         if (!version) continue;
-        const pb::TaskSpec& task = static_cast<const pb::Service&>(*version).spec().task();
+        const pb::TaskSpec& task = version->spec().task();
         for (const pb::SecretReference& use : task.container().secrets()) {
           if (own_certificates_.all().contains(use.secret_id()))
             unread_secrets_.insert(use.secret_id());
@@ -107,7 +105,7 @@ void SiteKeeper::OnCommit(const Commit& commit) {
         if (hosts_.contains(host) && hosts_.at(host).follows_tasks) reviews_.Set(host, 0);
       }
     } else if (event.table == Table::kSecret) {
-      const auto& secret = static_cast<const pb::Secret&>(*event.object);
+      const auto& secret = *event.As<pb::Secret>();
       if (OwnCertificates::IsCertificateSecret(secret) ||
           own_certificates_.all().contains(secret.id())) {
         unread_secrets_.insert(secret.id());

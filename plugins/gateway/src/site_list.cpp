@@ -4,7 +4,8 @@
 #include <vector>
 
 #include "base/strings.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
+#include "model/stack.h"
 #include "peers/peers.h"
 #include "site_keeper.h"
 #include "site_routes.h"
@@ -15,7 +16,7 @@ namespace {
 constexpr std::size_t kMostNodeWarnings = 20;
 
 bool SeesService(const access::Caller& caller, const pb::Service& service) {
-  return caller.Sees(StackOf(service.spec().annotations()));
+  return caller.Sees(model::StackOf(service));
 }
 
 void NameService(const pb::Service& service, api::Domain* row) {

@@ -3,9 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
-#include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -16,8 +14,8 @@
 namespace swarm::gateway {
 
 bool Watchdog::IsArmed() {
-  if (child_ > 0 && waitpid(child_, nullptr, WNOHANG) != 0) child_ = -1;
-  return child_ > 0;
+  if (child_.HasEnded()) child_.Wait();
+  return static_cast<bool>(child_);
 }
 
 Status Watchdog::Arm(const WantedSites& wanted) {
@@ -39,11 +37,9 @@ Status Watchdog::Start() {
   mkdir(options_.folder.c_str(), 0700);
   sites_ = base::MemoryFile();
   const base::Fd lease(open(LeasePath().c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600));
-  std::array<int, 2> ends{};
-  if (!sites_ || !lease || pipe2(ends.data(), O_CLOEXEC) != 0)
+  base::Fd input;
+  if (!sites_ || !lease || !base::MakePipe(input, pipe_))
     return {Code::kUnavailable, LeasePath() + ": " + std::strerror(errno)};
-  const base::Fd input(ends[0]);
-  pipe_.Reset(ends[1]);
   // Wait in a shell, which needs a fraction of swarm-gateway's memory.
   std::vector<std::string> command{
       "/bin/sh",        "-c",         R"(read -r _; exec "$0" "$@")", *program_, options_.folder,
@@ -52,13 +48,14 @@ Status Watchdog::Start() {
   child_ = base::Spawn(
       {.command = std::move(command),
        .descriptors = {input.get(), base::kDevNull, base::kDevNull, sites_.get(), lease.get()},
-       .own_process_group = true});
-  if (child_ > 0) return Status::Ok();
+       .own_process_group = true,
+       .outlives_owner = true});
+  if (child_) return Status::Ok();
   return {Code::kUnavailable, std::string("/bin/sh: ") + std::strerror(errno)};
 }
 
 void Watchdog::Disarm() {
-  if (IsArmed()) base::WaitForChild(std::exchange(child_, -1), std::chrono::milliseconds(0));
+  child_.Wait(std::chrono::milliseconds(0));
   pipe_.Reset();
   sites_.Reset();
   const base::Fd lease(open(LeasePath().c_str(), O_RDONLY | O_CLOEXEC));

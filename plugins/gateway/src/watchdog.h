@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/child_process.h"
 #include "haproxy.h"
 #include "site_loader.h"
 
@@ -35,7 +36,7 @@ class Watchdog {
 
   const Result<std::string> program_;
   const HaproxyOptions options_;
-  pid_t child_ = -1;
+  base::ChildProcess child_;
   base::Fd sites_;
   base::Fd pipe_;  // the child waits until this pipe is closed
 };

@@ -46,6 +46,20 @@ TEST(RuleLabelsTest, EachInvalidLabelGetsAHint) {
   EXPECT_TRUE(ReadRule("note", "of an earlier release", false).ok());
 }
 
+TEST(RuleLabelsTest, TheServicesLabelPrecedesThatOfItsContainers) {
+  pb::ServiceSpec spec;
+  auto& own = *spec.mutable_annotations()->mutable_labels();
+  auto& inner = *spec.mutable_task()->mutable_container()->mutable_labels();
+  own["swarm.domain"] = "";
+  EXPECT_TRUE(ReadRuleLabels(spec, true).ok());
+  inner["swarm.domain.rate-limit"] = "5/s";
+  EXPECT_THAT(ReadRuleLabels(spec, false).status().message(), HasSubstr("need the label"));
+  own["swarm.domain"] = "shop.test:80";
+  EXPECT_EQ(ReadRuleLabels(spec, true)->common.rate_limit(), 5U);
+  own["swarm.domain.rate-limit"] = "7/s";
+  EXPECT_EQ(ReadRuleLabels(spec, true)->common.rate_limit(), 7U);
+}
+
 TEST(RuleLabelsTest, AValueIsRefusedOrAddsNoSeparatorToHaproxysMap) {
   std::mt19937 random(1);
   for (int i = 0; i < 1000; ++i) {

@@ -10,7 +10,6 @@
 #include "fakes/world.h"
 #include "mesh/ports.h"
 #include "pki/pem.h"
-#include "service/payload_version.h"
 
 namespace swarm::gateway {
 namespace {
@@ -149,7 +148,7 @@ class SiteKeeperTest : public testing::Test {
       pb::Annotations& annotations = *secret->mutable_spec()->mutable_annotations();
       annotations.set_name(name);
       annotations.mutable_labels()->insert(labels.begin(), labels.end());
-      (*annotations.mutable_labels())[domains::kCertificateLabel] = "";
+      (*annotations.mutable_labels())["swarm.certificate"] = "";
       if (!stack.empty()) (*annotations.mutable_labels())[access::kStackLabel] = stack;
       return tx.Create(std::move(secret));
     });
@@ -304,7 +303,7 @@ TEST_F(SiteKeeperTest, ANewVersionOfASecretReplacesItsCertificateUntilARollback)
   const auto add_version = [this](const std::string& number, Duration left) {
     return AddCertificateSecret(
         "a_tls-" + number, "shop.test", left, "a",
-        {{services::kVersionOfLabel, "a_tls"}, {services::kDeployedLabel, number}});
+        {{"swarm.version-of", "a_tls"}, {"swarm.version-deployed", number}});
   };
   const auto mount = [this](const std::string& id) {
     world_.UpdateService("web", [&id](pb::ServiceSpec& spec) {

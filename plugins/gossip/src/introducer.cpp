@@ -47,15 +47,9 @@ Introducer::Introducer(ComponentContext& context, IntroducerOptions options,
     : context_(context), options_(options), dialer_(std::move(dialer)) {}
 
 void Introducer::Begin(const ViewPtr& view) {
-  (void)view->FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    OnNode(static_cast<const pb::Node&>(*message));
-    return true;
-  });
-  (void)view->FindMessages(Table::kCluster, By::Name(base::kClusterName),
-                           [this](const MessagePtr& message) {
-                             ReadKeys(static_cast<const pb::Cluster&>(*message));
-                             return true;
-                           });
+  (void)view->ForEach<pb::Node>(By::All(), [this](const pb::Node& node) { OnNode(node); });
+  (void)view->ForEach<pb::Cluster>(By::Name(base::kClusterName),
+                                   [this](const pb::Cluster& cluster) { ReadKeys(cluster); });
   OnNews();
   CallAbsentWorkersLater();
 }
@@ -73,10 +67,10 @@ void Introducer::OnCommit(const Commit& commit) {
   const auto keys = keys_;
   for (const Event& event : commit.events) {
     if (event.table == Table::kNode) {
-      const auto& node = static_cast<const pb::Node&>(*event.object);
+      const auto& node = *event.As<pb::Node>();
       event.change == Change::kRemove ? ForgetNode(node.id()) : OnNode(node);
     } else if (event.table == Table::kCluster && event.change != Change::kRemove) {
-      const auto& cluster = static_cast<const pb::Cluster&>(*event.object);
+      const auto& cluster = *event.As<pb::Cluster>();
       if (cluster.spec().annotations().name() == base::kClusterName) ReadKeys(cluster);
     }
   }

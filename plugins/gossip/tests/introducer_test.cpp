@@ -12,7 +12,6 @@
 #include "gossip/address.h"
 #include "gossip/frame.h"
 #include "gossip/manager_notice.h"
-#include "peers/peers.h"
 
 namespace swarm::gossip {
 namespace {
@@ -182,7 +181,7 @@ class AbsentWorkerTest : public IntroducerTest {
     world_.EditNode(id, [state](pb::Node& node) {
       node.mutable_status()->set_state(state);
       auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
-      labels[std::string(peers::kAgentVersionLabel)] = "1";
+      labels["swarm.agent-version"] = "1";
     });
     world_.sim().RunFor(1s);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "http/bound.h"
+#include "model/options.h"
 
 namespace swarm::image_updates {
 namespace {
@@ -50,17 +51,15 @@ ImageUpdates::ImageUpdates(ComponentContext& context, const Clock& clock, Option
               clock, ClientOptionsOf(options_, context)) {}
 
 void ImageUpdates::Begin(const ViewPtr& view) {
-  (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
-    Follow(static_cast<const pb::Service&>(*message));
-    return true;
-  });
+  (void)view->ForEach<pb::Service>(By::All(),
+                                   [this](const pb::Service& service) { Follow(service); });
   ScheduleNextRequest();
 }
 
 void ImageUpdates::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table != Table::kService) continue;
-    const auto& service = static_cast<const pb::Service&>(*event.object);
+    const auto& service = *event.As<pb::Service>();
     if (event.change == Change::kRemove) {
       Forget(service.id());
     } else {
@@ -249,7 +248,7 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
   }
 }
 
-// Writes the digest into kTriedLabel. Changing a label replaces no task. A failed write is retried
+// Records the digest as tried. Changing a label replaces no task. A failed write is retried
 // after the registry's next answer.
 void ImageUpdates::SkipDigest(const std::string& service_id, const Image& image,
                               const std::string& digest) {
@@ -259,7 +258,8 @@ void ImageUpdates::SkipDigest(const std::string& service_id, const Image& image,
         const auto stored = tx.Get<pb::Service>(service_id);
         if (!stored || FollowedBy(*stored) != image) return Status::Ok();
         auto service = std::make_shared<pb::Service>(*stored);
-        (*service->mutable_spec()->mutable_annotations()->mutable_labels())[kTriedLabel] = digest;
+        option::kImageUpdatesTried.Set(
+            service->mutable_spec()->mutable_annotations()->mutable_labels(), digest);
         return tx.Update(std::move(service));
       },
       [](const Status& /*status*/) {});

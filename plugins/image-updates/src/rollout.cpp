@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "model/service.h"
 #include "registry/reference.h"
 #include "service/version.h"
 
@@ -9,8 +10,7 @@ namespace swarm::image_updates {
 
 std::optional<Image> FollowedBy(const pb::Service& service) {
   const pb::ServiceSpec& spec = service.spec();
-  const auto label = spec.annotations().labels().find(kLabel);
-  if (label == spec.annotations().labels().end() || label->second != "true") return std::nullopt;
+  if (!model::Of(spec).Value(option::kImageUpdates)) return std::nullopt;
   // Jobs follow no tag, because they run only once.
   const bool is_long_running = spec.has_replicated() || spec.has_global();
   if (!is_long_running || !spec.task().has_container()) return std::nullopt;
@@ -33,25 +33,22 @@ bool IsDue(const pb::Service& service, const Image& image, std::string_view dige
       break;
   }
   const pb::ServiceSpec& spec = service.spec();
-  const auto tried = spec.annotations().labels().find(kTriedLabel);
-  if (tried != spec.annotations().labels().end() && tried->second == digest) return false;
+  if (model::Of(spec).Get(option::kImageUpdatesTried) == digest) return false;
   return spec.task().container().image() != registry::WithDigest(image.name, digest);
 }
 
 bool SkipsNextDigest(const pb::Service& service, const Image& image) {
-  const auto& labels = service.spec().annotations().labels();
-  const auto tried = labels.find(kTriedLabel);
-  return tried != labels.end() && tried->second == image.name;
+  return model::Of(service).Get(option::kImageUpdatesTried) == image.name;
 }
 
 void Pin(std::string_view digest, pb::Service* service) {
   pb::ServiceSpec next = service->spec();
-  next.mutable_annotations()->mutable_labels()->erase(kTriedLabel);
+  option::kImageUpdatesTried.Erase(next.mutable_annotations()->mutable_labels());
   pb::ContainerSpec* container = next.mutable_task()->mutable_container();
   container->set_image(registry::WithDigest(container->image(), digest));
   services::BeginVersion(std::move(next), service);
   auto* previous = service->mutable_previous_spec()->mutable_annotations();
-  (*previous->mutable_labels())[kTriedLabel] = digest;
+  option::kImageUpdatesTried.Set(previous->mutable_labels(), digest);
 }
 
 }  // namespace swarm::image_updates

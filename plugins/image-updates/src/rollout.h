@@ -12,14 +12,6 @@ namespace swarm::image_updates {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// A service follows its tag if this label is "true".
-inline constexpr const char* kLabel = "swarm.image-updates";
-// A rollout writes its digest into this label of the previous specification. If the service is
-// rolled back to that specification, the digest is not tried again. If the label holds the
-// image's name, the tag's present digest is skipped: the registry's next answer replaces the name.
-// The migration of stored state writes the name, so that an upgrade rolls out no image.
-inline constexpr const char* kTriedLabel = "swarm.image-updates.tried";
-
 // One lookup in a registry, shared by all services with the same image name and login.
 struct Image {
   std::string name;  // as in the service, without its digest: "app:v1"
@@ -34,10 +26,13 @@ std::optional<Image> FollowedBy(const pb::Service& service);
 // the service was rolled back from this digest.
 bool IsDue(const pb::Service& service, const Image& image, std::string_view digest);
 
-// Returns whether the registry's next answer is only recorded in kTriedLabel, and not rolled out.
+// Returns whether the registry's next answer is only recorded in option::kImageUpdatesTried, and
+// not rolled out. That is so if the option holds the image's name. The migration of stored state
+// writes the name, so that an upgrade rolls out no image.
 bool SkipsNextDigest(const pb::Service& service, const Image& image);
 
-// Pins the service to the digest, as an update by a client does.
+// Pins the service to the digest, as an update by a client does. The previous specification gets
+// the digest in option::kImageUpdatesTried, so that it is not tried again after a rollback.
 void Pin(std::string_view digest, pb::Service* service);
 
 }  // namespace swarm::image_updates

@@ -79,15 +79,17 @@ class ImageUpdatesTest : public testing::Test {
   void AddService(const std::string& id, const std::string& image,
                   const std::function<void(pb::Service&)>& edit = {}) {
     world_.AddService(id, 2, [&](pb::Service& service) {
-      (*service.mutable_spec()->mutable_annotations()->mutable_labels())[kLabel] = "true";
+      (*service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.image-updates"] =
+          "true";
       service.mutable_spec()->mutable_task()->mutable_container()->set_image(image);
       if (edit) edit(service);
     });
   }
   // Makes the service skip the present digest of h.example/app:v1.
   static void SkipDigest(pb::Service& service) {
-    (*service.mutable_spec()->mutable_annotations()->mutable_labels())[kTriedLabel] =
-        "h.example/app:v1";
+    (*service.mutable_spec()
+          ->mutable_annotations()
+          ->mutable_labels())["swarm.image-updates.tried"] = "h.example/app:v1";
   }
   std::string ImageOf(const std::string& id) {
     return world_.Service(id)->spec().task().container().image();

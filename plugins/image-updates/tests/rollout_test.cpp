@@ -15,7 +15,7 @@ pb::Service Following(const std::string& image) {
   service.mutable_meta()->mutable_version()->set_index(7);
   service.mutable_spec_version()->set_index(3);
   auto* spec = service.mutable_spec();
-  (*spec->mutable_annotations()->mutable_labels())[kLabel] = "true";
+  (*spec->mutable_annotations()->mutable_labels())["swarm.image-updates"] = "true";
   spec->mutable_replicated();
   spec->mutable_task()->mutable_container()->set_image(image);
   spec->mutable_task()->mutable_container()->mutable_pull_options()->set_registry_auth("login");
@@ -33,7 +33,8 @@ TEST(Rollout, FollowsTagsOfServicesWithTheLabel) {
   service.mutable_spec()->mutable_replicated_job();
   EXPECT_FALSE(FollowedBy(service)) << "a job runs once";
   service = Following("app");
-  (*service.mutable_spec()->mutable_annotations()->mutable_labels())[kLabel] = "false";
+  (*service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.image-updates"] =
+      "false";
   EXPECT_FALSE(FollowedBy(service));
 }
 
@@ -62,7 +63,7 @@ TEST(Rollout, DoesNotRetryADigestThatWasRolledBack) {
   const std::string next = "sha256:" + std::string(64, 'c');
   EXPECT_TRUE(IsDue(service, image, next));
   Pin(next, &service);
-  EXPECT_FALSE(service.spec().annotations().labels().contains(kTriedLabel));
+  EXPECT_FALSE(service.spec().annotations().labels().contains("swarm.image-updates.tried"));
 }
 
 TEST(Rollout, WaitsForTheUpdateThatIsUnderWay) {

@@ -12,7 +12,7 @@
 
 #include "base/strings.h"
 #include "catalog.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "directory.h"
 #include "pin_keeper.h"
 #include "pin_rules.h"
@@ -23,6 +23,7 @@
 #include "service/image_pins.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
+#include "swarmd/v1/images.calls.h"
 #include "tag_lookup.h"
 
 namespace swarm::image_sharing {
@@ -69,14 +70,14 @@ class CacheService final : public ComponentLogic {
     bool catalog_changed = false;
     for (const Event& event : commit.events) {
       if (event.table == Table::kNode) {
-        const std::string& node = static_cast<const pb::Node&>(*event.object).id();
+        const std::string& node = event.As<pb::Node>()->id();
         directory_.Review(node);
         if (event.change == Change::kRemove) pulls_.erase(node);
       } else if (event.table == Table::kService) {
         prefetcher_.OnService(event);
         pins_.OnService(event);
       } else if (event.table == Table::kResource) {
-        catalog_changed |= static_cast<const pb::Resource&>(*event.object).kind() == kImageKind;
+        catalog_changed |= event.As<pb::Resource>()->kind() == kImageKind;
       }
     }
     if (catalog_changed) ReloadCatalog();
@@ -96,32 +97,31 @@ class CacheService final : public ComponentLogic {
     SteadyTime latest;
   };
 
-  template <class Request>
-  Status Serve(const char* method,
+  template <class Request, class Response>
+  Status Serve(UnaryMethod<Request, Response> method,
                void (CacheService::*handle)(const CallContext&, const Request&, UnaryReply)) {
-    return handlers_.Add(method, MakeUnaryHandler<Request>(context_.Bind(
-                                     [this, handle](const CallContextPtr& call,
-                                                    const std::shared_ptr<const Request>& request,
-                                                    UnaryReply reply) {
-                                       (this->*handle)(*call, *request, std::move(reply));
-                                     })));
+    return handlers_.Add(method,
+                         context_.Bind([this, handle](const CallContextPtr& call,
+                                                      const std::shared_ptr<const Request>& request,
+                                                      UnaryReply reply) {
+                           (this->*handle)(*call, *request, std::move(reply));
+                         }));
   }
 
   Status Register() {
-    SWARM_RETURN_IF_ERROR(Serve(kPinMethod, &CacheService::Pin));
-    SWARM_RETURN_IF_ERROR(Serve(kResolveMethod, &CacheService::Resolve));
-    SWARM_RETURN_IF_ERROR(Serve(kCheckLeasesMethod, &CacheService::CheckLeases));
-    SWARM_RETURN_IF_ERROR(Serve(kPublishMethod, &CacheService::Publish));
-    SWARM_RETURN_IF_ERROR(Serve(kListMethod, &CacheService::List));
-    SWARM_RETURN_IF_ERROR(Serve(kRemoveMethod, &CacheService::Remove));
-    SWARM_RETURN_IF_ERROR(Serve(kPruneMethod, &CacheService::Prune));
+    SWARM_RETURN_IF_ERROR(Serve(api::ImageCache::kPinImage, &CacheService::Pin));
+    SWARM_RETURN_IF_ERROR(Serve(api::ImageCache::kResolveImage, &CacheService::Resolve));
+    SWARM_RETURN_IF_ERROR(Serve(api::ImageCache::kCheckLeases, &CacheService::CheckLeases));
+    SWARM_RETURN_IF_ERROR(Serve(api::ImageCache::kPublishImages, &CacheService::Publish));
+    SWARM_RETURN_IF_ERROR(Serve(api::ImageCache::kListImages, &CacheService::List));
+    SWARM_RETURN_IF_ERROR(Serve(api::ImageCache::kRemoveImage, &CacheService::Remove));
+    SWARM_RETURN_IF_ERROR(Serve(api::ImageCache::kPruneImages, &CacheService::Prune));
     const auto read = [this](ServerStreamPtr stream, const auto& request) {
       Read(std::move(stream), *request);
     };
-    SWARM_RETURN_IF_ERROR(handlers_.Add(
-        kReadMethod, MakeServerStreamHandler<api::ReadBlobRequest>(context_.Bind(read))));
+    SWARM_RETURN_IF_ERROR(handlers_.Add(api::ImageCache::kReadBlob, context_.Bind(read)));
     const auto open = [this](ServerStreamPtr stream) { directory_.Open(std::move(stream)); };
-    return handlers_.Add(kSessionMethod, MakeStreamHandler(context_.Bind(open)));
+    return handlers_.Add(api::ImageCache::kSession, context_.Bind(open));
   }
 
   void Tick() {

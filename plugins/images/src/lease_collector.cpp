@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "copies.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::image_sharing {
 
@@ -22,17 +23,18 @@ void LeaseCollector::Check() {
     }
   }
   if (request.task_ids().empty() || !uplink_.attached()) return gone_.clear();
-  uplink_.Call<api::CheckLeasesResponse>(
-      kCheckLeasesMethod, std::move(request), kSessionTimeout, [this](const auto& answer) {
-        if (!answer.ok()) return;
-        // A task that the cluster has forgotten may still be stopping, so wait for two checks in a
-        // row.
-        const auto& gone = (*answer)->gone();
-        const auto before = std::exchange(gone_, std::set<std::string>(gone.begin(), gone.end()));
-        for (const std::string& task : gone_) {
-          if (before.contains(task)) store_.Release(task);
-        }
-      });
+  uplink_.Call(api::ImageCache::kCheckLeases, std::move(request), kSessionTimeout,
+               [this](const auto& answer) {
+                 if (!answer.ok()) return;
+                 // A task that the cluster has forgotten may still be stopping, so wait for two
+                 // checks in a row.
+                 const auto& gone = (*answer)->gone();
+                 const auto before =
+                     std::exchange(gone_, std::set<std::string>(gone.begin(), gone.end()));
+                 for (const std::string& task : gone_) {
+                   if (before.contains(task)) store_.Release(task);
+                 }
+               });
 }
 
 }  // namespace swarm::image_sharing

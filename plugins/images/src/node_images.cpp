@@ -8,6 +8,7 @@
 #include "options.h"
 #include "registry/node_settings.h"
 #include "swarm/gateway.h"
+#include "swarmd/v1/images.calls.h"
 #include "task_images.h"
 
 namespace swarm::image_sharing {
@@ -89,8 +90,7 @@ Status NodeImages::Open() {
   // Unavailable instead of Unimplemented. A new leader whose unit has not started yet is then not
   // mistaken for a leader without this plugin.
   SWARM_RETURN_IF_ERROR(
-      Handlers(context_.router()).Add(kSessionMethod, MakeStreamHandler([](const ServerStreamPtr&) {
-                                      })));
+      Handlers(context_.router()).Add(api::ImageCache::kSession, [](const ServerStreamPtr&) {}));
   parts_ = std::move(parts);
   return Status::Ok();
 }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <csignal>
 #include <system_error>
 #include <utility>
 
@@ -24,34 +23,25 @@ constexpr std::size_t kLongestHelperError = 300;
 Result<std::string> RunCredentialHelper(const std::string& program, const std::string& host,
                                         const std::stop_token& stop) {
   const std::string address = services::LoginAddressOf(host);
-  const base::Fd in = base::MemoryFile(address);
-  const base::Fd out = base::MemoryFile();
-  const base::Fd err = base::MemoryFile();
-  base::SpawnOptions options{.command = {program, "get"},
-                             .descriptors = {in.get(), out.get(), err.get()},
-                             .search_path = true,
-                             .own_process_group = true};
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    options.environment.emplace_back(*variable);
-  }
-  const pid_t pid = in && out && err ? base::Spawn(std::move(options)) : -1;
-  if (pid < 0) {
-    return Status(Code::kFailedPrecondition, errno == ENOENT
+  const base::Captured run = base::Capture({.command = {program, "get"},
+                                            .search_path = true,
+                                            .own_process_group = true,
+                                            .inherits_environment = true},
+                                           {.input = address,
+                                            .timeout = kHelperTimeout,
+                                            .most_output = kLongestHelperAnswer,
+                                            .stop = stop});
+  if (run.error != 0) {
+    return Status(Code::kFailedPrecondition, run.error == ENOENT
                                                  ? "it is not in the PATH of swarmd; install it"
-                                                 : std::generic_category().message(errno));
+                                                 : std::generic_category().message(run.error));
   }
-  std::optional<int> status;
-  {
-    const std::stop_callback on_stop(stop, [pid] { kill(-pid, SIGKILL); });
-    status = base::WaitForChild(pid, kHelperTimeout);
-  }
-  if (!status) {
+  if (!run.status) {
     return Status(Code::kDeadlineExceeded,
                   "it did not answer within " + std::to_string(kHelperTimeout.count()) + "s");
   }
-  const std::string answer = base::ReadMemoryFile(out, kLongestHelperAnswer);
-  if (*status == 0) return services::LoginFromHelper(answer, address);
-  auto said = services::HelperErrorText(answer, base::ReadMemoryFile(err, kLongestHelperError));
+  if (run.status == 0) return services::LoginFromHelper(run.output, address);
+  auto said = services::HelperErrorText(run.output, run.errors.substr(0, kLongestHelperError));
   if (!said) return std::string();
   std::ranges::replace_if(*said, [](unsigned char c) { return c < ' ' || c > '~'; }, ' ');
   return Status(Code::kFailedPrecondition,

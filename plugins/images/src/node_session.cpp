@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "swarmd/v1/images.calls.h"
+
 namespace swarm::image_sharing {
 namespace {
 
@@ -30,9 +32,8 @@ NodeSession::NodeSession(const NodeContext& context, images::Store& store, Uplin
       store_(store),
       uplink_(uplink),
       copies_(copies),
-      stream_(context.loop, context.logger,
-              {.method = kSessionMethod,
-               .silence_timeout = kSessionTimeout,
+      stream_(context.loop, context.logger, api::ImageCache::kSession,
+              {.silence_timeout = kSessionTimeout,
                .on_open = [this] { OnOpen(); },
                .on_end = [this](const Status& why) { uplink_.Report(why); }},
               [this](const auto& order) { OnOrder(order); }) {}

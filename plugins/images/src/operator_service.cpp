@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "swarm/files.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -48,63 +49,54 @@ struct OperatorService::Upload {
   std::string name = {};
 };
 
-template <class Response, class Request>
-void OperatorService::AskLeader(const char* method, Request request, Duration timeout,
-                                UnaryReply reply, Function<void(std::string, UnaryReply)> alone) {
+template <class Request, class Response>
+void OperatorService::AskLeader(UnaryMethod<Request, Response> method, Request request,
+                                Duration timeout, UnaryReply reply,
+                                Function<void(std::string, UnaryReply)> alone) {
   if (!uplink_.attachment().local) {
     return alone(uplink_.attached() ? "it is a worker; run the command on a manager"
                                     : "it is in no cluster at the moment",
                  std::move(reply));
   }
-  uplink_.Call<Response>(
-      method, std::move(request), timeout,
-      [reply = std::move(reply), alone = std::move(alone)](const auto& answer) mutable {
-        if (answer.ok()) return reply(Payload::FromMessage(*answer));
-        if (answer.status().code() != Code::kUnimplemented) return reply(answer.status());
-        alone(answer.status().message(), std::move(reply));
-      });
+  uplink_.Call(method, std::move(request), timeout,
+               [reply = std::move(reply), alone = std::move(alone)](const auto& answer) mutable {
+                 if (answer.ok()) return reply(Payload::FromMessage(*answer));
+                 if (answer.status().code() != Code::kUnimplemented) return reply(answer.status());
+                 alone(answer.status().message(), std::move(reply));
+               });
 }
 
 Status OperatorService::Register(Handlers& handlers) {
   const auto load = [this](ServerStreamPtr stream) { Load(std::move(stream)); };
   const auto list = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
-    AskLeader<api::ListImagesResponse>(
-        kListMethod, *request, kOperatorTimeout, std::move(reply),
-        [this](const std::string& why, UnaryReply answer) {
-          api::ListImagesResponse response;
-          for (const images::ImageInfo& info : store_.List()) {
-            api::Image& image = *response.add_images() = ToImage(info);
-            if (uplink_.attached()) image.add_nodes(uplink_.attachment().node_id);
-          }
-          response.add_warnings("only this node's images are shown: " + why);
-          answer(Payload::Of(std::move(response)));
-        });
+    AskLeader(api::ImageCache::kListImages, *request, kOperatorTimeout, std::move(reply),
+              [this](const std::string& why, UnaryReply answer) {
+                api::ListImagesResponse response;
+                for (const images::ImageInfo& info : store_.List()) {
+                  api::Image& image = *response.add_images() = ToImage(info);
+                  if (uplink_.attached()) image.add_nodes(uplink_.attachment().node_id);
+                }
+                response.add_warnings("only this node's images are shown: " + why);
+                answer(Payload::Of(std::move(response)));
+              });
   };
   const auto remove = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
-    AskLeader<api::RemoveImagesResponse>(
-        kRemoveMethod, *request, kOperatorTimeout, std::move(reply),
-        [this, request](std::string why, UnaryReply answer) {
-          store_.Remove(request->image(), request->force(),
-                        ReplyRemoved(std::move(why), std::move(answer)));
-        });
+    AskLeader(api::ImageCache::kRemoveImage, *request, kOperatorTimeout, std::move(reply),
+              [this, request](std::string why, UnaryReply answer) {
+                store_.Remove(request->image(), request->force(),
+                              ReplyRemoved(std::move(why), std::move(answer)));
+              });
   };
   const auto prune = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
-    AskLeader<api::RemoveImagesResponse>(
-        kPruneMethod, *request, kOperatorTimeout, std::move(reply),
-        [this, request](std::string why, UnaryReply answer) {
-          store_.Prune(request->all(), ReplyRemoved(std::move(why), std::move(answer)));
-        });
+    AskLeader(api::ImageCache::kPruneImages, *request, kOperatorTimeout, std::move(reply),
+              [this, request](std::string why, UnaryReply answer) {
+                store_.Prune(request->all(), ReplyRemoved(std::move(why), std::move(answer)));
+              });
   };
-  SWARM_RETURN_IF_ERROR(
-      handlers.Add("/swarmd.v1.Images/LoadImages", MakeStreamHandler(context_.OnLoop(load))));
-  SWARM_RETURN_IF_ERROR(
-      handlers.Add("/swarmd.v1.Images/ListImages",
-                   MakeUnaryHandler<api::ListImagesRequest>(context_.OnLoop(list))));
-  SWARM_RETURN_IF_ERROR(
-      handlers.Add("/swarmd.v1.Images/RemoveImage",
-                   MakeUnaryHandler<api::RemoveImageRequest>(context_.OnLoop(remove))));
-  return handlers.Add("/swarmd.v1.Images/PruneImages",
-                      MakeUnaryHandler<api::PruneImagesRequest>(context_.OnLoop(prune)));
+  SWARM_RETURN_IF_ERROR(handlers.Add(api::Images::kLoadImages, context_.OnLoop(load)));
+  SWARM_RETURN_IF_ERROR(handlers.Add(api::Images::kListImages, context_.OnLoop(list)));
+  SWARM_RETURN_IF_ERROR(handlers.Add(api::Images::kRemoveImage, context_.OnLoop(remove)));
+  return handlers.Add(api::Images::kPruneImages, context_.OnLoop(prune));
 }
 
 void OperatorService::Tag(images::ImageInfo image, std::string name, Function<void(Status)> done) {
@@ -114,8 +106,8 @@ void OperatorService::Tag(images::ImageInfo image, std::string name, Function<vo
         if (!tagged.ok()) return done(tagged.status());
         api::PublishImagesRequest request;
         *request.add_images() = ToImage(*tagged);
-        AskLeader<api::LoadImagesResponse>(
-            kPublishMethod, std::move(request), kOperatorTimeout + kCopyTimeout,
+        AskLeader(
+            api::ImageCache::kPublishImages, std::move(request), kOperatorTimeout + kCopyTimeout,
             [done = std::move(done)](const Result<Payload>& answer) mutable {
               done(answer.status().WithContext(
                   "this node has the name, but the cluster was not told; tag the image again"));
@@ -196,14 +188,13 @@ void OperatorService::Publish(const ServerStreamPtr& stream,
     stream->Finish(answer.status().WithContext(
         "the archive was loaded on this node, but the cluster was not told; load it again"));
   };
-  AskLeader<api::LoadImagesResponse>(
-      kPublishMethod, request, kOperatorTimeout + kCopyTimeout, std::move(reply),
-      [request](const std::string& why, UnaryReply answer) {
-        api::LoadImagesResponse response;
-        *response.mutable_images() = request.images();
-        response.add_warnings("only tasks on this node can use the archive's images: " + why);
-        answer(Payload::Of(std::move(response)));
-      });
+  AskLeader(api::ImageCache::kPublishImages, request, kOperatorTimeout + kCopyTimeout,
+            std::move(reply), [request](const std::string& why, UnaryReply answer) {
+              api::LoadImagesResponse response;
+              *response.mutable_images() = request.images();
+              response.add_warnings("only tasks on this node can use the archive's images: " + why);
+              answer(Payload::Of(std::move(response)));
+            });
 }
 
 }  // namespace swarm::image_sharing

@@ -8,6 +8,7 @@
 #include "images/store.h"
 #include "node_context.h"
 #include "protocol.h"
+#include "swarm/method.h"
 #include "uplink.h"
 
 namespace swarm::image_sharing {
@@ -34,9 +35,9 @@ class OperatorService {
   void Publish(const ServerStreamPtr& stream, const std::vector<images::ImageInfo>& loaded);
   // Replies with the leader's answer. If the leader cannot be asked, calls `alone` with the reason,
   // to answer from this node's images.
-  template <class Response, class Request>
-  void AskLeader(const char* method, Request request, Duration timeout, UnaryReply reply,
-                 Function<void(std::string, UnaryReply)> alone);
+  template <class Request, class Response>
+  void AskLeader(UnaryMethod<Request, Response> method, Request request, Duration timeout,
+                 UnaryReply reply, Function<void(std::string, UnaryReply)> alone);
 
   const NodeContext& context_;
   images::Store& store_;

@@ -90,8 +90,8 @@ PinKeeper::PinKeeper(ComponentContext& context, Parts parts)
 void PinKeeper::Begin(const Reader& reader) { reconciler_.EnqueueAll(kImagePins.Keys(reader)); }
 
 void PinKeeper::OnService(const Event& event) {
-  const auto& service = static_cast<const pb::Service&>(*event.object);
-  const auto* before = static_cast<const pb::Service*>(event.old_object.get());
+  const auto& service = *event.As<pb::Service>();
+  const auto* before = event.OldAs<pb::Service>();
   const bool has_same_scope =
       event.change == Change::kUpdate && before != nullptr &&
       services::SameScope(services::PinScopeOf(*before), services::PinScopeOf(service));

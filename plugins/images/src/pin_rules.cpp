@@ -9,17 +9,14 @@
 #include <vector>
 
 #include "constraint/needs.h"
-#include "jobs/one_off.h"
-#include "kit/caller.h"
+#include "model/service.h"
 #include "peers/peers.h"
 #include "registry/reference.h"
 #include "rollout/equivalence.h"
-#include "rollout/node_labels.h"
 #include "rollout/rollback.h"
 #include "rollout/tags.h"
 #include "service/image_pins.h"
 #include "service/release_records.h"
-#include "task_counts/verdict.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -34,7 +31,7 @@ const api::ImagePin* FindPin(const api::ImagePins& pins, const api::ImagePin& sc
 }
 
 std::optional<api::Release> NewestRelease(const Reader& reader, const pb::Service& service) {
-  const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
+  const std::string& stack = model::StackOf(service);
   if (stack.empty()) return std::nullopt;
   const std::string prefix = services::ReleaseKeyPrefix(stack);
   std::uint64_t newest = 0;
@@ -55,7 +52,7 @@ bool HaveSameContainer(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
     return out;
   };
   return rollout::SameMeaning(container_of(a), container_of(b)) &&
-         rollout::SameLabelsForNodes(a, b);
+         model::Of(a).HasSameOptionsForNodes(model::Of(b));
 }
 
 // If a rollback of its stack has written the service, returns the digest that the service had in
@@ -70,7 +67,7 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
       std::ranges::count(newest->to_write(), name) > 0 ||
       (written != newest->services().end() && written->second.changed() &&
        written->second.spec().task().force_update() == service.spec().task().force_update());
-  const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
+  const std::string& stack = model::StackOf(service);
   const auto target =
       services::kReleases.Get(reader, services::ReleaseKey(stack, newest->target()));
   if (!is_written_by_release || !target || !target->services().contains(name)) return std::nullopt;
@@ -88,8 +85,7 @@ std::vector<api::ImagePin> PinsOfSiblings(const Reader& reader, const pb::Servic
   for (const auto& sibling : *named) {
     const pb::ServiceSpec& spec = sibling->spec();
     const auto released = newest.services().find(spec.annotations().name());
-    if (sibling->id() == service.id() || task_counts::IsJob(spec) ||
-        rollout::ServiceLabel(spec, access::kStackLabel) != stack ||
+    if (sibling->id() == service.id() || model::Of(spec).IsJob() || model::StackOf(spec) != stack ||
         !rollout::HaveSameTag(spec, service.spec()) ||
         (released != newest.services().end() && released->second.completed()))
       continue;
@@ -117,7 +113,7 @@ std::string DigestBeforeCreation(const Reader& reader, const pb::Service& servic
       services::kReleases.Get(reader, services::ReleaseKey(newest.stack(), newest.number() - 1));
   if (!before) return "";
   for (const auto& [other, released] : before->services()) {
-    if (!task_counts::IsJob(released.spec()) && !released.completed() &&
+    if (!model::Of(released.spec()).IsJob() && !released.completed() &&
         rollout::HaveSameTag(released.spec(), service.spec()))
       return rollout::DigestOf(released);
   }
@@ -126,7 +122,7 @@ std::string DigestBeforeCreation(const Reader& reader, const pb::Service& servic
 
 // Returns the digests that the service's stack runs under the service's tag. They may be empty.
 api::ImagePin PinOfStack(const Reader& reader, const pb::Service& service) {
-  const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
+  const std::string& stack = model::StackOf(service);
   if (stack.empty() || !registry::IsMovableTag(service.spec().task().container().image()))
     return {};
   const api::Release newest = NewestRelease(reader, service).value_or(api::Release());
@@ -151,11 +147,11 @@ api::ImagePin PinOfStack(const Reader& reader, const pb::Service& service) {
 // job does, and so does a new service. A forced update asks for the tag's newest image instead.
 // swarmctl also forces an update if the release is about to give the stack a new image.
 bool FollowsStack(const Reader& reader, const pb::Service& service, const api::ImagePins& stored) {
-  if (jobs::IsOneOff(service.spec())) return true;
+  if (model::Of(service).IsOneOff()) return true;
   const std::uint64_t last = stored.pins().empty() ? service.previous_spec().task().force_update()
                                                    : stored.pins(0).force_update();
   if (service.spec().task().force_update() != last) return false;
-  if (task_counts::IsJob(service.spec())) return true;
+  if (model::Of(service).IsJob()) return true;
   // A service that has run without pins, as under a Docker Engine, has no pin either, but it has an
   // image of its own.
   bool is_new = stored.pins().empty();
@@ -171,7 +167,7 @@ bool FollowsStack(const Reader& reader, const pb::Service& service, const api::I
 const api::ImagePin* FindOriginalsPin(const Reader& reader, const pb::ServiceSpec& job,
                                       api::ImagePins* storage) {
   const auto originals =
-      reader.Find<pb::Service>(By::Name(rollout::ServiceLabel(job, jobs::kRunOfLabel)));
+      reader.Find<pb::Service>(By::Name(std::string(model::Of(job).Value(option::kRunOf))));
   if (!originals.ok() || originals->empty()) return nullptr;
   const pb::Service& original = *originals->front();
   if (original.has_job_status() ||
@@ -261,12 +257,12 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   api::ImagePins original_pins;
   if (rollback_digest || IsRollingBack(service) || is_needed(current)) {
     inherited = FindPin(stored, current);
-  } else if (jobs::IsOneOff(service.spec())) {
+  } else if (model::Of(service).IsOneOff()) {
     inherited = FindOriginalsPin(reader, service.spec(), &original_pins);
   } else if (ran && !service.has_job_status() && ReturnsTo(*ran, service)) {
     inherited = FindPin(stored, ScopeOfVersion(service, *ran));
   } else if (previous.image() == current.image() &&
-             !rollout::SameLabelsForNodes(service.previous_spec(), service.spec())) {
+             !model::Of(service).HasSameOptionsForNodes(model::Of(service.previous_spec()))) {
     // The update was forced only to apply new labels, so keep the image.
     inherited = FindPin(stored, previous);
   }

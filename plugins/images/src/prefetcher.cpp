@@ -35,9 +35,9 @@ std::shared_ptr<const pb::Service> ServiceToPrefetch(const Task& task, const Rea
 
 void Prefetcher::OnService(const Event& event) {
   if (event.change != Change::kUpdate) return;
-  const auto& service = static_cast<const pb::Service&>(*event.object);
+  const auto& service = *event.As<pb::Service>();
   const pb::ServiceSpec& spec = service.spec();
-  const pb::ServiceSpec& before = static_cast<const pb::Service&>(*event.old_object).spec();
+  const pb::ServiceSpec& before = event.OldAs<pb::Service>()->spec();
   if (!MayNeedAnotherImage(before.task(), spec.task()) ||
       (!spec.has_replicated() && !spec.has_global())) {
     return;

@@ -12,22 +12,13 @@
 #include "images/store.h"
 #include "kit/stream_handler.h"
 #include "swarm/rpc.h"
+#include "swarm/rpc_typed.h"
 #include "swarmd/v1/images.pb.h"
 
 namespace swarm::image_sharing {
 
 namespace api = ::swarmd::v1;
 namespace pb = ::docker::swarmkit::v1;
-
-inline constexpr const char* kSessionMethod = "/swarmd.v1.ImageCache/Session";
-inline constexpr const char* kResolveMethod = "/swarmd.v1.ImageCache/ResolveImage";
-inline constexpr const char* kPinMethod = "/swarmd.v1.ImageCache/PinImage";
-inline constexpr const char* kReadMethod = "/swarmd.v1.ImageCache/ReadBlob";
-inline constexpr const char* kCheckLeasesMethod = "/swarmd.v1.ImageCache/CheckLeases";
-inline constexpr const char* kPublishMethod = "/swarmd.v1.ImageCache/PublishImages";
-inline constexpr const char* kListMethod = "/swarmd.v1.ImageCache/ListImages";
-inline constexpr const char* kRemoveMethod = "/swarmd.v1.ImageCache/RemoveImage";
-inline constexpr const char* kPruneMethod = "/swarmd.v1.ImageCache/PruneImages";
 
 inline constexpr std::size_t kChunkBytes = 1 << 20;
 // The limit for the images that one node reports, and for the images that were loaded into the
@@ -60,9 +51,8 @@ class Handlers {
  public:
   explicit Handlers(Router& router) : router_(router) {}
 
-  template <class Handler>
-  Status Add(std::string_view method, std::shared_ptr<Handler> handler) {
-    SWARM_ASSIGN_OR_RETURN(auto registration, router_.Register(method, std::move(handler)));
+  Status Add(auto method, auto fn) {
+    SWARM_ASSIGN_OR_RETURN(auto registration, RegisterMethod(router_, method, std::move(fn)));
     registrations_.push_back(std::move(registration));
     return Status::Ok();
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "registry/reference.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -66,18 +67,19 @@ std::shared_ptr<void> TaskImages::Pin(api::PinImageRequest request,
 // now.
 void TaskImages::Ask(const std::shared_ptr<Question>& question) {
   if (question->cancelled) return;
-  uplink_.Call<api::PinImageResponse>(
-      kPinMethod, question->request, kSessionTimeout, [this, question](const auto& answer) {
-        if (question->cancelled) return;
-        const bool runs = question->request.runs();
-        if (answer.ok()) return question->done(**answer);
-        if (answer.status().code() == Code::kUnimplemented && !runs) return question->done({});
-        retries_[question.get()] =
-            context_.loop->After(runs ? kAdoptionRetryDelay : kPinRetryDelay, [this, question] {
-              const auto fired = retries_.extract(question.get());
-              Ask(question);
-            });
-      });
+  uplink_.Call(api::ImageCache::kPinImage, question->request, kSessionTimeout,
+               [this, question](const auto& answer) {
+                 if (question->cancelled) return;
+                 const bool runs = question->request.runs();
+                 if (answer.ok()) return question->done(**answer);
+                 if (answer.status().code() == Code::kUnimplemented && !runs)
+                   return question->done({});
+                 retries_[question.get()] = context_.loop->After(
+                     runs ? kAdoptionRetryDelay : kPinRetryDelay, [this, question] {
+                       const auto fired = retries_.extract(question.get());
+                       Ask(question);
+                     });
+               });
 }
 
 std::shared_ptr<void> TaskImages::Acquire(images::ImageRequest request,

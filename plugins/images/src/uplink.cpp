@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "swarm/times.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -60,7 +61,7 @@ void Uplink::Attempt(std::uint64_t id) {
   if (to == nullptr) return OnReply(id, Status(Code::kUnavailable, "no manager answers"));
   CallOptions options;
   options.timeout = call.deadline - context_.Now();
-  if (call.method != kReadMethod) {
+  if (call.method != api::ImageCache::kReadBlob.path) {
     to->Call(call.method, std::move(options), call.request,
              context_.OnLoop([this, id](Result<Payload> reply) { OnReply(id, std::move(reply)); }));
     return;
@@ -102,13 +103,12 @@ void Uplink::Find(const Request& request, Function<void(Result<api::Image>)> don
   api::ResolveImageRequest question;
   SetWanted(request, question.mutable_wanted());
   context_.loop->Post([this, question = std::move(question), done = std::move(done)]() mutable {
-    Call<api::ResolveImageResponse>(kResolveMethod, std::move(question), kResolveTimeout,
-                                    [done = std::move(done)](const auto& answer) mutable {
-                                      if (answer.ok()) return done((*answer)->image());
-                                      if (answer.status().code() != Code::kUnimplemented)
-                                        return done(answer.status());
-                                      done(Status(Code::kNotFound, answer.status().message()));
-                                    });
+    Call(api::ImageCache::kResolveImage, std::move(question), kResolveTimeout,
+         [done = std::move(done)](const auto& answer) mutable {
+           if (answer.ok()) return done((*answer)->image());
+           if (answer.status().code() != Code::kUnimplemented) return done(answer.status());
+           done(Status(Code::kNotFound, answer.status().message()));
+         });
   });
 }
 
@@ -126,11 +126,11 @@ void Uplink::Read(Request request, std::string digest, std::uint64_t offset,
   question.set_digest(std::move(digest));
   question.set_offset(offset);
   context_.loop->Post([this, question = std::move(question), done = std::move(done)]() mutable {
-    Call<api::ReadBlobResponse>(kReadMethod, std::move(question), kReadTimeout,
-                                [done = std::move(done)](const auto& answer) mutable {
-                                  if (!answer.ok()) return done(answer.status());
-                                  done((*answer)->data());
-                                });
+    Call(api::ImageCache::kReadBlob, std::move(question), kReadTimeout,
+         [done = std::move(done)](const auto& answer) mutable {
+           if (!answer.ok()) return done(answer.status());
+           done((*answer)->data());
+         });
   });
 }
 

@@ -11,6 +11,7 @@
 #include "node_context.h"
 #include "protocol.h"
 #include "swarm/agent.h"
+#include "swarm/method.h"
 
 namespace swarm::image_sharing {
 
@@ -37,10 +38,10 @@ class Uplink final : public images::Peers {
   void Report(const Status& status);
 
   // Calls the leader. Fails with Unimplemented if the leader does not share images.
-  template <class Response, class Request>
-  void Call(const char* method, Request request, Duration timeout,
-            Function<void(Result<std::shared_ptr<const Response>>)> done) {
-    Begin(method, Payload::Of(std::move(request)), timeout,
+  template <class Request, class Response, MethodKind kKind>
+  void Call(RpcMethod<Request, Response, kKind> method, Request request, Duration timeout,
+            std::type_identity_t<Function<void(Result<std::shared_ptr<const Response>>)>> done) {
+    Begin(method.path, Payload::Of(std::move(request)), timeout,
           [done = std::move(done)](const Result<Payload>& reply) mutable {
             if (!reply.ok()) return done(reply.status());
             done(reply->template As<Response>());

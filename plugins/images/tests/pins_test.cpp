@@ -11,9 +11,8 @@
 #include <utility>
 
 #include "constraint/needs.h"
-#include "jobs/one_off.h"
 #include "kit/caller.h"
-#include "peers/peers.h"
+#include "model/options.h"
 #include "pin_keeper.h"
 #include "pin_rules.h"
 #include "registry/reference.h"
@@ -369,7 +368,7 @@ TEST_F(PinsTest, DockerEnginesIgnorePins) {
       auto node = std::make_shared<pb::Node>();
       node->set_id("n" + release);
       auto& labels = *node->mutable_description()->mutable_engine()->mutable_labels();
-      if (!release.empty()) labels[std::string(peers::kAgentVersionLabel)] = release;
+      if (!release.empty()) labels["swarm.agent-version"] = release;
       return tx.Create(std::move(node));
     });
     const bool found = HasNodeWithoutPins(*world_.view());
@@ -384,7 +383,7 @@ TEST_F(PinsTest, AOneOffCommandRunsTheImageOfItsService) {
   Start("m1", "v1");
   world_.AddService("run", 0, [](pb::Service& job) {
     job.mutable_spec()->mutable_replicated_job();
-    (*job.mutable_spec()->mutable_annotations()->mutable_labels())[jobs::kRunOfLabel] = "web";
+    option::kRunOf.Set(job.mutable_spec()->mutable_annotations()->mutable_labels(), "web");
   });
   EXPECT_EQ(Ask(AddTask("w1", "run")), "v1");
 }

@@ -18,6 +18,7 @@
 #include "relay.h"
 #include "rpc/loopback.h"
 #include "rpc/router.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -134,10 +135,10 @@ class SharingTest : public testing::Test {
     if (world_.Until([&] { return slot->has_value(); }, 5min)) return **slot;
     return Status(Code::kDataLoss, "the call has not ended");
   }
-  template <class Response, class Request>
-  Result<Response> Call(TestNode& node, const char* method, Request request) {
+  template <class Request, class Response>
+  Result<Response> Call(TestNode& node, UnaryMethod<Request, Response> method, Request request) {
     const auto slot = NewSlot<Response>();
-    node.uplink.Call<Response>(method, std::move(request), 2min, [slot](const auto& answer) {
+    node.uplink.Call(method, std::move(request), 2min, [slot](const auto& answer) {
       *slot = answer.ok() ? Result<Response>(**answer) : Result<Response>(answer.status());
     });
     return Await(slot);
@@ -169,13 +170,13 @@ class SharingTest : public testing::Test {
     node.store.Add(info, content);
     api::PublishImagesRequest request;
     *request.add_images() = ToImage(info);
-    return Call<api::LoadImagesResponse>(node, kPublishMethod, request);
+    return Call(node, api::ImageCache::kPublishImages, request);
   }
   Status Remove(TestNode& node, const std::string& image, bool force = false) {
     api::RemoveImageRequest request;
     request.set_image(image);
     request.set_force(force);
-    return Call<api::RemoveImagesResponse>(node, kRemoveMethod, request).status();
+    return Call(node, api::ImageCache::kRemoveImage, request).status();
   }
 
   fakes::World world_;
@@ -212,9 +213,8 @@ TEST_F(SharingTest, AWorkerGetsOnlyTheImagesOfItsOwnTasks) {
   EXPECT_EQ(Resolve(worker, "", "secret").status().code(), Code::kPermissionDenied);
   EXPECT_EQ(Read(worker, "other", "hidden"), "PermissionDenied");
   EXPECT_EQ(Read(worker, "own", "hidden"), "NotFound");
-  EXPECT_EQ(
-      Call<api::ListImagesResponse>(worker, kListMethod, api::ListImagesRequest()).status().code(),
-      Code::kPermissionDenied);
+  EXPECT_EQ(Call(worker, api::ImageCache::kListImages, api::ListImagesRequest()).status().code(),
+            Code::kPermissionDenied);
 }
 
 TEST_F(SharingTest, InARollingUpdateNodesThatMayRunTheNextImageGetItAhead) {
@@ -325,7 +325,7 @@ TEST_F(SharingTest, TheLeaderHoldsFewPiecesAtATime) {
   world_.AddNode("holder");
   const auto channel =
       loopback_.NewChannel({Listener::kRemote, Identity{"holder", "cluster", {"swarm-worker"}}});
-  const auto session = channel->Open(kSessionMethod, {});
+  const auto session = channel->Open(api::ImageCache::kSession.path, {});
   api::ImageReport report;
   *report.mutable_inventory()->add_images() = ToImage(InfoOf("app", "content"));
   session->Send(Payload::Of(report), [](bool) {});
@@ -477,10 +477,10 @@ TEST_F(SharingTest, PruneKeepsTheImagesOfServicesOnManagers) {
   AddTask("t1", "w1", "loaded-in-use");
   AddTask("t2", "w1", "pulled-in-use");
   api::PruneImagesRequest request;
-  EXPECT_THAT(Call<api::RemoveImagesResponse>(manager, kPruneMethod, request).value().names(),
+  EXPECT_THAT(Call(manager, api::ImageCache::kPruneImages, request).value().names(),
               testing::ElementsAre("docker.io/library/pulled:latest"));
   request.set_all(true);
-  EXPECT_THAT(Call<api::RemoveImagesResponse>(manager, kPruneMethod, request).value().names(),
+  EXPECT_THAT(Call(manager, api::ImageCache::kPruneImages, request).value().names(),
               testing::ElementsAre("docker.io/library/loaded:latest"));
   EXPECT_EQ(worker.store.prunes, 2);
   EXPECT_EQ(Resolve(manager, "", "loaded").status().code(), Code::kNotFound);
@@ -499,7 +499,7 @@ TEST_F(SharingTest, PruneKeepsAWorkersOnlyCopyOfAServicesImage) {
   Settle();
   api::PruneImagesRequest request;
   request.set_all(true);
-  EXPECT_THAT(Call<api::RemoveImagesResponse>(manager, kPruneMethod, request).value().names(),
+  EXPECT_THAT(Call(manager, api::ImageCache::kPruneImages, request).value().names(),
               testing::ElementsAre("docker.io/library/unused:latest"));
   EXPECT_EQ(worker.store.prunes, 0);
 }
@@ -554,10 +554,10 @@ TEST_F(SharingTest, AWorkerGetsThePinnedImageOfItsTaskAndNoDigestThatItNamesItse
   AddTask("t2", "w1", "unknown");
   api::PinImageRequest question;
   question.set_task_id("t1");
-  EXPECT_EQ(Call<api::PinImageResponse>(worker, kPinMethod, question)->digest(), DigestOf("old"));
+  EXPECT_EQ(Call(worker, api::ImageCache::kPinImage, question)->digest(), DigestOf("old"));
   question.set_task_id("t2");
   question.set_digest(DigestOf("private"));
-  EXPECT_TRUE(Call<api::PinImageResponse>(worker, kPinMethod, question).ok());
+  EXPECT_TRUE(Call(worker, api::ImageCache::kPinImage, question).ok());
   EXPECT_FALSE(Resolve(worker, "t2", "unknown:latest@" + DigestOf("private")).ok());
 
   // The earlier image stays without a name, as in the real store.

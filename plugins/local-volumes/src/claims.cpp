@@ -4,11 +4,11 @@
 #include <tuple>
 #include <utility>
 
+#include "conditions/task_notes.h"
 #include "files.h"
-#include "kit/caller.h"
+#include "model/service.h"
 #include "users.h"
 #include "volumes/expectation.h"
-#include "volumes/labels.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -61,9 +61,9 @@ Status AddClaim(Transaction& tx, const Task& task, const pb::Service& service, C
   if (known) EraseSlot(task.slot, ClaimOf(service, &copy).mutable_departed_slots());
   if (IsFull(copy)) return PutCopy(tx, copy);
   Copy::Claim& claim = ClaimOf(service, &copy);
-  claim.set_per_node(IsPerNode(service) || IsConstrainedAway(tx, task, copy));
-  claim.set_job(IsJob(service));
-  claim.set_global(IsGlobal(service));
+  claim.set_per_node(model::Of(service).IsPerNode() || IsConstrainedAway(tx, task, copy));
+  claim.set_job(model::Of(service).IsJob());
+  claim.set_global(model::Of(service).IsGlobal());
   // In a per-node claim, the new slot replaces the slots that no longer exist. If those slots kept
   // the claim and came back, the node might have no room for them beside the new slot.
   for (const std::uint64_t slot : claim.per_node() ? claim.slots() : Slots()) {
@@ -74,10 +74,11 @@ Status AddClaim(Transaction& tx, const Task& task, const pb::Service& service, C
 }
 
 Status DepartFromOtherNodes(Transaction& tx, const Task& task, const pb::Service& service) {
-  if (IsGlobal(service)) return Status::Ok();
+  if (model::Of(service).IsGlobal()) return Status::Ok();
   for (Copy& copy : OwnCopies(tx, task)) {
     if (copy.node_id() == task.node_id) continue;
-    const bool follows = IsJob(service) && FollowsService(service, RankedCopies(tx, NameOf(copy)));
+    const bool follows =
+        model::Of(service).IsJob() && FollowsService(service, RankedCopies(tx, NameOf(copy)));
     Copy::Claim& claim = ClaimOf(service, &copy);
     EraseSlot(task.slot, claim.mutable_slots());
     if (!follows) claim.add_departed_slots(task.slot);
@@ -90,7 +91,7 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   if (!HasVolumeMounts(*task.spec)) return Status::Ok();
   const ServicePtr service = tx.Get<pb::Service>(task.service_id);
   const NodePtr node = tx.Get<pb::Node>(task.node_id);
-  if (!service || !node || IsDisposable(*service)) return Status::Ok();
+  if (!service || !node || model::Of(*service).IsDisposable()) return Status::Ok();
   int added = 0;
   for (const VolumeMount& mount : MountsOf(task, node.get())) {
     std::optional<Copy> copy = GetCopy(tx, mount.name, node->id());
@@ -104,7 +105,7 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
     }
     // A bind mount without a record gets no claim yet: only the node knows whether its source is a
     // folder.
-    if (!mount.binds_to_node || (mount.folder && !copy)) continue;
+    if (!mount.binds_to_node || (mount.is_folder() && !copy)) continue;
     if (copy && IsShare(*copy)) continue;
     if (!copy) copy = NewCopy(mount.name, *node, Copy::ASSUMED);
     if (copy->state() == Copy::MISSING || !IsCurrent(*copy)) {
@@ -140,12 +141,13 @@ bool IsUsedByEarlierVersion(const Reader& store, const std::string& service_id, 
 // Returns the copies that the task will use on its node, and the copies on other nodes that it will
 // reach through a network share.
 Copies ExpectedCopies(const Reader& store, const Task& task, const pb::Service& service) {
-  Copies out = IsGlobal(service) ? FindCopies(store, OnNode(task.node_id)) : OwnCopies(store, task);
+  Copies out = model::Of(service).IsGlobal() ? FindCopies(store, OnNode(task.node_id))
+                                             : OwnCopies(store, task);
   std::erase_if(out, [&](const Copy& copy) {
-    if (IsDisposable(service)) return true;
+    if (model::Of(service).IsDisposable()) return true;
     if (copy.node_id() == task.node_id)
       return !copy.volume().has_slot() || !WouldUse(task, {}, copy);
-    return !IsFolder(copy) || IsJob(service) ||
+    return !IsFolder(copy) || model::Of(service).IsJob() ||
            !(ProbeOf(copy).has_files() || ProbeOf(copy).shared());
   });
   for (const VolumeMount& mount : MountsOf(task, store.Get<pb::Node>(task.node_id).get())) {
@@ -160,7 +162,7 @@ Copies ExpectedCopies(const Reader& store, const Task& task, const pb::Service& 
     if (!copy || IsShare(*copy)) continue;
     // Even a task that can do without the data must not create an empty volume in place of another
     // service's data.
-    if ((mount.binds_to_node && !IsDisposable(service)) || HasDependents(store, *copy))
+    if ((mount.binds_to_node && !model::Of(service).IsDisposable()) || HasDependents(store, *copy))
       out.push_back(*std::move(copy));
   }
   return out;
@@ -201,7 +203,7 @@ bool HasDependents(const Reader& store, const Copy& copy) {
     if (!IsLive(store, claim)) return false;
     const ServicePtr service = FindService(store, claim.service());
     const std::uint64_t slot = claim.slots().empty() ? 0 : claim.slots(0);
-    if (IsDisposable(*service)) return false;
+    if (model::Of(*service).IsDisposable()) return false;
     return WouldUse(store, ExampleTask(service, slot), copy) ||
            IsUsedByEarlierVersion(store, service->id(), slot, copy);
   });
@@ -225,7 +227,7 @@ Copy::Claim& ClaimOf(const pb::Service& service, Copy* copy) {
     if (claim.service() == annotations.name()) return claim;
   }
   if (copy->stack().empty() && copy->claims().empty()) {
-    copy->set_stack(LabelOf(annotations, access::kStackLabel));
+    copy->set_stack(model::StackOf(annotations));
   }
   Copy::Claim& claim = *copy->add_claims();
   claim.set_service(annotations.name());
@@ -285,7 +287,7 @@ Rank RankOf(const Copy& copy) {
 }
 
 bool FollowsService(const pb::Service& job, const Copies& ranked) {
-  return IsJob(job) && !ranked.empty() && RankOf(ranked.front()) < Rank::kJob;
+  return model::Of(job).IsJob() && !ranked.empty() && RankOf(ranked.front()) < Rank::kJob;
 }
 
 void ExpectData(const Reader& store, Task* task) {
@@ -293,17 +295,16 @@ void ExpectData(const Reader& store, Task* task) {
   const ServicePtr service = store.Get<pb::Service>(task->service_id);
   const Copies copies = service ? ExpectedCopies(store, *task, *service) : Copies();
   if (copies.empty()) return;
-  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
-  auto& labels = *extras->annotations.mutable_labels();
+  conditions::Expectations expected;
   for (const Copy& copy : copies) {
-    const std::string expectation = volumes::ExpectationOf(copy.volume());
-    if (!HasExisted(copy) || (IsFolder(copy) && expectation.empty())) continue;
+    const conditions::Expectation expectation = volumes::ExpectationOf(copy.volume());
+    if (!HasExisted(copy) || (IsFolder(copy) && expectation.identity.empty())) continue;
     // The task must fit into a Raft log entry. Only a service that was created before kMaxMounts
     // was enforced has this many mounts.
-    if (std::ssize(labels) / 2 >= kMaxMounts) break;
-    labels[std::string(volumes::kExpectedPrefix) + NameOf(copy)] = expectation;
+    if (std::ssize(expected) / 2 >= kMaxMounts) break;
+    expected[NameOf(copy)] = expectation;
   }
-  task->extras = std::move(extras);
+  conditions::AddExpectations(expected, task);
 }
 
 Status ClaimCopy(Transaction& tx, const Task& task, Copy copy) {

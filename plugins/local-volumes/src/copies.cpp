@@ -5,9 +5,9 @@
 
 #include "base/canonical_bytes.h"
 #include "base/strings.h"
-#include "kit/caller.h"
+#include "conditions/node_report.h"
+#include "model/service.h"
 #include "swarm/placement.h"
-#include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 #include "volumes/writers.h"
 
@@ -149,9 +149,9 @@ void SetReported(const NodeVolume& reported, Copy* copy) {
   if (copy->volume().has_size() && step < std::max(before / 4, kLeastStep)) {
     *volume.mutable_size() = copy->volume().size();
   }
-  const auto stack = volume.labels().find(access::kStackLabel);
+  const std::string& stack = model::StackOf(volume.labels());
   const bool stays = volume.kind() == NodeVolume::FOLDER && !copy->stack().empty();
-  if (stack != volume.labels().end() && !stays) copy->set_stack(stack->second);
+  if (!stack.empty() && !stays) copy->set_stack(stack);
   *copy->mutable_volume() = std::move(volume);
 }
 
@@ -188,16 +188,15 @@ std::string StateText(Copy::NodeState state) {
 }
 
 bool ServesVolumes(const pb::Node& node) {
-  return node.description().engine().labels().contains(std::string(volumes::kServedLabel));
+  return conditions::Has(node.description(), conditions::Ability::kServesVolumes);
 }
 
 bool IsLost(const Reader& store, const Copy& copy) {
   if (copy.state() == Copy::MISSING) return true;
   const NodePtr node = NodeOf(store, copy);
-  const auto& labels = node->description().engine().labels();
-  const auto listed = labels.find(std::string(kExecutorsLabel));
-  return !copy.volume().executor().empty() && listed != labels.end() &&
-         std::ranges::count(base::Split(listed->second, ','), copy.volume().executor()) == 0;
+  return !copy.volume().executor().empty() &&
+         conditions::Has(node->description(), conditions::NodeFact::kExecutors) &&
+         !conditions::ListsExecutor(node->description(), copy.volume().executor());
 }
 
 }  // namespace swarm::local_volumes

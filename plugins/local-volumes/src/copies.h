@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "kit/records.h"
+#include "model/paths.h"
 #include "swarm/store.h"
 #include "swarmd/v1/local_volumes.pb.h"
-#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 
@@ -92,7 +92,7 @@ inline bool HasContent(const FolderProbe& probe) {
 }
 // Returns whether this is a slot's anonymous volume at a path for temporary files, such as /tmp.
 inline bool IsScratch(const NodeVolume& volume) {
-  return volumes::IsScratchTarget(volume.slot().target());
+  return model::IsScratchTarget(volume.slot().target());
 }
 // Returns whether this is a slot's anonymous volume in which no task has left a file.
 inline bool IsUnwritten(const NodeVolume& volume) {

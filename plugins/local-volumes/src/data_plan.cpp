@@ -9,15 +9,13 @@
 #include <utility>
 
 #include "claims.h"
+#include "conditions/task_status.h"
 #include "files.h"
+#include "model/service.h"
 #include "mount_warnings.h"
 #include "placement.h"
-#include "project/labels.h"
 #include "project_node.h"
-#include "reasons/reasons.h"
 #include "second_writers.h"
-#include "service_data/labels.h"
-#include "volumes/task_mounts.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -50,10 +48,10 @@ class DataPlanner {
     for (const ServicePtr& service : planned_) {
       std::set<std::string> image_volumes;
       for (const std::string& path : request_.services(index++).image_volumes())
-        image_volumes.insert(volumes::CleanPath(path));
+        image_volumes.insert(model::CleanPath(path));
       AddChanges(service, image_volumes);
       for (const VolumeMount& mount : MountsOf(service)) AddIfNew(service, mount);
-      if (IsDisposable(*service)) continue;
+      if (model::Of(*service).IsDisposable()) continue;
       for (const auto& text :
            OtherFilesWarnings(store_, store_.Get<pb::Service>(service->id()), service))
         Add(*service, VolumeNotice::CHANGED_MOUNT, text);
@@ -93,7 +91,7 @@ class DataPlanner {
     if (folders.empty()) return {};
     std::vector<ServicePtr> out = store_.Find<pb::Service>(By::All()).value();
     std::erase_if(out, [&](const ServicePtr& other) {
-      return StackOf(*other) == request_.stack() || IsDisposable(*other) ||
+      return model::StackOf(*other) == request_.stack() || model::Of(*other).IsDisposable() ||
              std::ranges::none_of(CommonDataOf(*other), [&folders](const auto& data) {
                return folders.contains(data.second.name);
              });
@@ -124,7 +122,7 @@ class DataPlanner {
         continue;
       }
       Intent intent =
-          StackOf(*overlap.other) == request_.stack() ? Intent::kLeftOut : Intent::kUnknown;
+          model::StackOf(*overlap.other) == request_.stack() ? Intent::kLeftOut : Intent::kUnknown;
       if (names_.contains(other)) intent = Intent::kInSameFiles;
       if (const std::string why = WhyRefused(store_, overlap, intent); !why.empty()) {
         Add(*service, VolumeNotice::REFUSAL, why);
@@ -224,18 +222,19 @@ class DataPlanner {
   }
 
   void AddIfNew(const ServicePtr& service, const VolumeMount& mount) {
-    if (!mount.binds_to_node || mount.templated || !IsData(mount.name) || !mount.device.empty() ||
-        !RankedCopies(store_, mount.name).empty())
+    if (!mount.binds_to_node || mount.templated() || !IsData(mount.name) ||
+        !DeviceOf(mount.driver_options()).empty() || !RankedCopies(store_, mount.name).empty())
       return;
     const std::string data = volumes::DescribeData(mount.name);
     const bool has_files = std::ranges::any_of(
         ties_.ProbesOf(mount.name), [](const auto& probe) { return probe.second.has_files(); });
-    if (mount.external) {
+    if (mount.external()) {
       Add(*service, VolumeNotice::CHANGED_MOUNT,
           data +
               " is external, but no node reports it, so it starts empty: check its name with "
               "`swarmctl volume ls`, or import its files first");
-    } else if (!has_files && !IsDisposable(*service) && reported_empty_.insert(mount.name).second) {
+    } else if (!has_files && !model::Of(*service).IsDisposable() &&
+               reported_empty_.insert(mount.name).second) {
       Add(*service, VolumeNotice::NOTE, data + " starts empty");
     }
   }
@@ -263,11 +262,11 @@ class DataPlanner {
     if (RelatedCopies(store_, service).empty() && !HasVolumeMounts(service->spec().task())) return;
     const constraint::Affinity place =
         ForecastPlace(LastReplicaOf(service), *service, store_, ties_);
-    const auto wait = reasons::DataWaitOf(place.reason);
+    const auto wait = conditions::DataWaitOf(place.reason);
     if (place.required && wait && wait->writer_id.empty() && NodesOf(service).empty())
       Add(*service, VolumeNotice::WAITING, "a new task will be " + place.reason);
     for (const VolumeMount& mount : MountsOf(service)) {
-      if (mount.templated || !HasTasks(service->spec())) continue;
+      if (mount.templated() || !HasTasks(service->spec())) continue;
       AddUnusedFilesWarning(service, mount);
       if (mount.binds_to_node && IsData(mount.name)) AddSharing(service, mount);
     }
@@ -277,11 +276,13 @@ class DataPlanner {
   void AddUnusedFilesWarning(const ServicePtr& service, const VolumeMount& mount) {
     const Copies copies = RankedCopies(store_, mount.name);
     const auto source = std::ranges::find_if(copies, &HasFiles);
-    if (source == copies.end() || IsShare(*source) || !mount.device.empty()) return;
+    if (source == copies.end() || IsShare(*source) || !DeviceOf(mount.driver_options()).empty())
+      return;
     const Task task = LastReplicaOf(service);
     const bool has_own = std::ranges::any_of(copies, [&](const Copy& copy) {
-      return IsGlobal(*service) || IsJob(*service) ? IsClaimedBy(copy, ServiceName(*service))
-                                                   : IsClaimedBy(copy, task);
+      return model::Of(*service).IsGlobal() || model::Of(*service).IsJob()
+                 ? IsClaimedBy(copy, ServiceName(*service))
+                 : IsClaimedBy(copy, task);
     });
     // A mount that does not bind its slot to a node, such as a read-only bind mount, has no claims.
     // So warn about it only if its service is new.
@@ -296,20 +297,21 @@ class DataPlanner {
     if (with_files == 0) {
       Add(*service, VolumeNotice::CHANGED_MOUNT,
           absl::StrCat(
-              mount.target, " starts empty,", files,
+              mount.target(), " starts empty,", files,
               ", because the service cannot run there: change its placement, or move the files to "
               "a node on which it can run",
               IsFolder(*source) ? "" : " (`swarmctl volume move " + mount.name + " NODE`)"));
-    } else if (IsGlobal(*service) || (IsPerNode(*service) && task.slot > with_files)) {
+    } else if (model::Of(*service).IsGlobal() ||
+               (model::Of(*service).IsPerNode() && task.slot > with_files)) {
       Add(*service, VolumeNotice::SEPARATE_COPIES,
-          "its tasks are spread, so on other nodes " + mount.target + " starts empty," + files);
+          "its tasks are spread, so on other nodes " + mount.target() + " starts empty," + files);
     }
   }
 
   void AddSharing(const ServicePtr& service, const VolumeMount& mount) {
     const Copies copies = RankedCopies(store_, mount.name);
-    std::string machine = LabelOf(service->spec().annotations(), service_data::kMachineLabel);
-    if (machine.empty()) machine = LabelOf(service->spec().annotations(), project::kNodeLabel);
+    std::string machine(model::Of(*service).Value(option::kMachine));
+    if (machine.empty()) machine = model::Of(*service).Value(option::kProjectNode);
     if (HasLoopbackPort(*service) && !machine.empty() && copies.size() == 1 &&
         copies[0].hostname() != machine)
       Add(*service, VolumeNotice::CHANGED_MOUNT,
@@ -318,7 +320,7 @@ class DataPlanner {
     if (!sharing_described_.insert(mount.name).second) return;
     const std::string data = volumes::DescribeData(mount.name);
     const auto is_spread = [](const ServicePtr& one) {
-      return IsPerNode(*one) || IsDisposable(*one);
+      return model::Of(*one).IsPerNode() || model::Of(*one).IsDisposable();
     };
     const std::set<std::string>& own = NodesOf(service);
     std::vector<std::string> sharing;
@@ -337,7 +339,7 @@ class DataPlanner {
               (any_spread ? ", but only where their tasks run on the same node" : ""));
     }
     // Do not warn about a folder, because it may be on a network share.
-    if (!apart.empty() && !mount.folder) {
+    if (!apart.empty() && !mount.is_folder()) {
       Add(*service, VolumeNotice::SEPARATE_COPIES,
           "it runs on a different node from " + ShortList(apart) + ", so each has its own " + data +
               ", with separate files");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/service.h"
 #include "volumes/expectation.h"
 
 namespace swarm::local_volumes {
@@ -11,7 +12,7 @@ namespace {
 // because their claims say who needs them.
 bool IsContentFor(const VolumeMount& mount, const Copy& copy) {
   return mount.needs_content && IsCurrent(copy) &&
-         (IsFile(copy) || (!mount.writable && ProbeOf(copy).has_files()));
+         (IsFile(copy) || (!mount.writable() && ProbeOf(copy).has_files()));
 }
 
 bool Reads(const Reader& store, const Task& task, const Copy& copy) {
@@ -31,9 +32,9 @@ Files FilesAt(const Reader& store, const Ties& ties, const VolumeMount& mount,
   const auto is_fixed = [](const NodeVolume& volume) {
     return volume.executor().empty() || volume.executor() == "docker";
   };
-  out.device = out.copy && (mount.device.empty() || is_fixed(out.copy->volume()))
-                   ? DeviceOf(out.copy->volume().options())
-                   : mount.device;
+  out.device = DeviceOf(mount.driver_options());
+  if (out.copy && (out.device.empty() || is_fixed(out.copy->volume())))
+    out.device = DeviceOf(out.copy->volume().options());
   const NodeProbes& probes = ties.ProbesOf(mount.name);
   const auto probe = probes.find(node_id);
   out.has_content =
@@ -43,7 +44,8 @@ Files FilesAt(const Reader& store, const Ties& ties, const VolumeMount& mount,
 
 std::optional<ReadContent> ContentToRead(const Reader& store, const Task& task,
                                          const pb::Service& service, const VolumeMount& mount) {
-  if (!mount.needs_content || IsGlobal(service) || IsDisposable(service)) return std::nullopt;
+  if (!mount.needs_content || model::Of(service).IsGlobal() || model::Of(service).IsDisposable())
+    return std::nullopt;
   const TaskPtr last = LastTaskOfSlot(store, service.id(), task.slot);
   std::optional<ReadContent> out;
   for (const Copy& copy : FindCopies(store, Named(mount.name))) {
@@ -52,7 +54,7 @@ std::optional<ReadContent> ContentToRead(const Reader& store, const Task& task,
     if (copy.node_id() == last_node) return ReadContent{copy, last_node};
     // A removed node counts as allowed: its labels are unknown, so it may have met the constraints.
     const NodePtr node = store.Get<pb::Node>(copy.node_id());
-    if (!out && !IsPerNode(service) && (!node || Allows(*task.spec, *node)))
+    if (!out && !model::Of(service).IsPerNode() && (!node || Allows(*task.spec, *node)))
       out = ReadContent{copy, last_node};
   }
   return out;
@@ -70,7 +72,7 @@ bool WouldLack(const Reader& store, const Ties& ties, const VolumeMount& mount,
   }
   // Without a probe, the node is still a candidate if the mount must exist, because the node then
   // rejects the task rather than create an empty folder.
-  return node_id != content.last_node && !(probe == probes.end() && mount.must_exist);
+  return node_id != content.last_node && !(probe == probes.end() && mount.must_exist());
 }
 
 bool HasReaders(const Reader& store, const Copy& copy) {

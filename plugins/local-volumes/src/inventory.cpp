@@ -54,10 +54,8 @@ std::set<std::string> FoldersToAskFor(const Reader& store, const pb::Node& node)
 }  // namespace
 
 void Inventory::Begin(const View& view) {
-  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view.ForEach<pb::Node>(By::All(), [this](const pb::Node& node) {
     if (ServesVolumes(node)) AskAfter(node.id(), nodes_[node.id()], Duration::zero());
-    return true;
   });
 }
 
@@ -68,7 +66,7 @@ void Inventory::OnCommit(const Commit& commit) {
     } else if (event.table == Table::kNode) {
       OnNodeEvent(event);
     } else if (event.table == Table::kService && event.change == Change::kRemove) {
-      const auto& service = static_cast<const pb::Service&>(*event.object);
+      const auto& service = *event.As<pb::Service>();
       const By its = OfService(service.spec().annotations().name());
       for (const Copy& copy : FindCopies(*context_.Read(), its)) AskSoon(copy.node_id());
       // A record that stays behind is harmless, because no service gets that ID again.
@@ -91,14 +89,11 @@ void Inventory::OnTask(const Event& event) {
 }
 
 void Inventory::OnNodeEvent(const Event& event) {
-  const auto& node = static_cast<const pb::Node&>(*event.object);
+  const auto& node = *event.As<pb::Node>();
   if (event.change == Change::kRemove || node.status().state() == pb::NodeStatus::DOWN) {
     // Ask the nodes with the same hostname, because the machine may have joined again.
-    (void)context_.Read()->FindMessages(Table::kNode, By::Name(HostnameOf(node)),
-                                        [this](const MessagePtr& same) {
-                                          AskSoon(static_cast<const pb::Node&>(*same).id());
-                                          return true;
-                                        });
+    (void)context_.Read()->ForEach<pb::Node>(By::Name(HostnameOf(node)),
+                                             [this](const pb::Node& same) { AskSoon(same.id()); });
   }
   if (event.change == Change::kRemove) {
     Copies copies = FindCopies(*context_.Read(), OnNode(node.id()));
@@ -110,7 +105,7 @@ void Inventory::OnNodeEvent(const Event& event) {
                                  {{"node.id", id}, {"error", status.ToString()}});
         });
   }
-  const auto* old = static_cast<const pb::Node*>(event.old_object.get());
+  const auto* old = event.OldAs<pb::Node>();
   if (!CanBeAsked(&node) || (CanBeAsked(old) && constraint::SamePlace(node, *old))) return;
   if (!CanBeAsked(old)) nodes_[node.id()].may_have_rebooted = true;
   AskAfter(node.id(), nodes_[node.id()], Duration::zero());

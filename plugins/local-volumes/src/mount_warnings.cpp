@@ -7,10 +7,8 @@
 #include "base/strings.h"
 #include "claims.h"
 #include "files.h"
+#include "model/service.h"
 #include "second_writers.h"
-#include "service_data/labels.h"
-#include "volumes/task_mounts.h"
-#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -24,12 +22,12 @@ std::string CopyCommand(const Reader& store, const Copy& copy, const std::string
 std::string ParentOf(const std::string& path) { return path.substr(0, path.rfind('/')); }
 
 bool MayHarmByWriting(const pb::Service& service) {
-  return !IsJob(service) && !IsDisposable(service) &&
-         !service_data::HasPolicy(service.spec().annotations(), service_data::kShared);
+  const model::Service asked = model::Of(service);
+  return !asked.IsJob() && !asked.IsDisposable() && !asked.SharesData();
 }
 
 bool HasOneWriter(const Reader& store, const pb::Service& service, const std::string& name) {
-  return IsExclusive(service) || HasDatabase(store, name);
+  return model::Of(service).IsExclusive() || HasDatabase(store, name);
 }
 
 std::string ReplicaWarning(const pb::Service& service, const volumes::WrittenData& data,
@@ -55,12 +53,11 @@ std::vector<std::string> NestedMountWarnings(const Reader& store, const ServiceP
                                              const ServicePtr& next) {
   const std::vector<MountedCopy> data = DataOf(store, before);
   std::set<std::string> earlier;
-  for (const pb::Mount& mount : before->spec().task().container().mounts())
-    earlier.insert(volumes::CleanPath(mount.target()));
+  for (const model::Mount& mount : model::Of(*before).Mounts()) earlier.insert(mount.target());
   for (const MountedCopy& former : data) earlier.insert(former.target);
   std::vector<std::string> out;
-  for (const pb::Mount& mount : next->spec().task().container().mounts()) {
-    const std::string path = volumes::CleanPath(mount.target());
+  for (const model::Mount& mount : model::Of(*next).Mounts()) {
+    const std::string path = mount.target();
     if (earlier.contains(path)) continue;
     std::string holder = path;
     while (holder.starts_with('/') && !earlier.contains(holder)) holder = ParentOf(holder);
@@ -88,7 +85,7 @@ std::string ShortList(std::vector<std::string> items) {
 
 std::vector<MountedCopy> DataOf(const Reader& store, const ServicePtr& service) {
   std::vector<MountedCopy> out;
-  if (IsDisposable(*service)) return out;
+  if (model::Of(*service).IsDisposable()) return out;
   for (Copy& copy : FindCopies(store, OfService(ServiceName(*service)))) {
     const Copy::Claim* claim = FindClaim(copy, ServiceName(*service));
     if (claim == nullptr || !IsActive(*claim)) continue;
@@ -96,7 +93,7 @@ std::vector<MountedCopy> DataOf(const Reader& store, const ServicePtr& service) 
     const auto mounts = MountsOf(task, NodeOf(store, copy).get());
     if (!WouldUse(task, mounts, copy)) continue;
     const auto mount = std::ranges::find(mounts, NameOf(copy), &VolumeMount::name);
-    std::string target = mount == mounts.end() ? copy.volume().slot().target() : mount->target;
+    std::string target = mount == mounts.end() ? copy.volume().slot().target() : mount->target();
     out.push_back({std::move(copy), std::move(target), task.slot});
   }
   return out;
@@ -130,16 +127,16 @@ std::string DescribeWithExpiry(const Copy& copy, bool service_ends) {
 
 std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next) {
   const auto& [copy, target, slot] = former;
-  if (IsDisposable(*next))
+  if (model::Of(*next).IsDisposable())
     return "with the label swarm.volumes=disposable, " + target +
            " may start without the files of " + Describe(copy);
   const Task task = ExampleTask(next, slot);
   const auto mounts = MountsOf(task, NodeOf(store, copy).get());
   if (const auto same = std::ranges::find(mounts, NameOf(copy), &VolumeMount::name);
       same != mounts.end()) {
-    return same->target == target
+    return same->target() == target
                ? ""
-               : Describe(copy) + " is mounted at " + same->target + " in place of " + target +
+               : Describe(copy) + " is mounted at " + same->target() + " in place of " + target +
                      ": an application that still uses the old path finds no files there, and "
                      "loses the files that it writes";
   }
@@ -155,7 +152,7 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
            " with a name of your choice for NEW, and mount that volume there in the Compose file";
   }
   const std::string changes = target + " changes to " + volumes::DescribeData(mount->name);
-  if (mount->folder || !mount->binds_to_node) {
+  if (mount->is_folder() || !mount->binds_to_node) {
     return changes + ": " + stays +
            "; to keep using them, scale the service to 0 and unpack the archive of `swarmctl "
            "volume export " +
@@ -176,19 +173,21 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
 std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePtr& before,
                                             const ServicePtr& next) {
   const auto part = [](const VolumeMount& mount) {
-    return mount.subpath.empty() ? "the root" : "the subpath " + mount.subpath;
+    return mount.subpath().empty() ? "the root" : "the subpath " + mount.subpath();
   };
   const auto earlier =
       before ? EveryMountOf(ExampleTask(before, 1), nullptr) : std::vector<VolumeMount>();
   auto out = before ? NestedMountWarnings(store, before, next) : std::vector<std::string>();
   for (const VolumeMount& mount : EveryMountOf(ExampleTask(next, 1), nullptr)) {
-    if (mount.folder) continue;
+    if (mount.is_folder()) continue;
     const auto same = std::ranges::find_if(earlier, [&mount](const VolumeMount& old) {
-      return old.name == mount.name && old.target == mount.target;
+      return old.name == mount.name && old.target() == mount.target();
     });
     // A new mount is compared with the same mount without options.
-    VolumeMount former = same == earlier.end() ? mount : *same;
-    if (same == earlier.end()) former.device.clear();
+    pb::Mount plain = mount.spec();
+    plain.mutable_volume_options()->clear_driver_config();
+    const VolumeMount former =
+        same == earlier.end() ? VolumeMount{model::Mount(plain), mount.name} : *same;
     for (const Copy& copy : RankedCopies(store, mount.name)) {
       const Files had = FilesAt(store, {}, former, copy.node_id());
       const Files gets = FilesAt(store, {}, mount, copy.node_id());
@@ -197,12 +196,12 @@ std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePt
       const bool is_comparable = same != earlier.end() || !IsShare(copy);
       if (had.device != gets.device && is_comparable && (had.has_content || !had.device.empty())) {
         out.push_back(
-            absl::StrCat("with its new driver options, ", mount.target,
+            absl::StrCat("with its new driver options, ", mount.target(),
                          " no longer contains the files of ", Describe(copy),
                          ". The files stay on the old device: scale the service to 0 and copy them "
                          "to the new device first, or keep the previous options"));
-      } else if (former.subpath != mount.subpath && had.has_content) {
-        out.push_back(absl::StrCat(mount.target, " changes to ", part(mount), " of ",
+      } else if (former.subpath() != mount.subpath() && had.has_content) {
+        out.push_back(absl::StrCat(mount.target(), " changes to ", part(mount), " of ",
                                    Describe(copy), ": its files stay behind in ", part(former)));
       } else {
         continue;
@@ -217,7 +216,7 @@ std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& bef
                                const ServicePtr& next) {
   const auto& [copy, target, slot] = former;
   const pb::ServiceSpec& spec = next->spec();
-  if (!copy.volume().has_slot() || ProbeOf(copy).database() || IsDisposable(*next) ||
+  if (!copy.volume().has_slot() || ProbeOf(copy).database() || model::Of(*next).IsDisposable() ||
       spec.task().container().image() == before.spec().task().container().image() ||
       !WouldUse(ExampleTask(next, slot), {}, copy))
     return "";
@@ -233,7 +232,7 @@ std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& bef
 
 std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service) {
   std::vector<std::string> out;
-  if (service->spec().replicated().replicas() < 2 || IsPerNode(*service) ||
+  if (service->spec().replicated().replicas() < 2 || model::Of(*service).IsPerNode() ||
       !MayHarmByWriting(*service))
     return out;
   for (const auto& [key, data] : CommonDataOf(*service)) {
@@ -254,7 +253,7 @@ std::string StartFirstWarning(const Reader& store, const ServicePtr& service) {
   if (!start_first || !MayHarmByWriting(*service)) return "";
   std::set<std::string> names;
   for (const VolumeMount& mount : MountsOf(service)) {
-    if (mount.writable && !mount.folder) names.insert(mount.name);
+    if (mount.writable() && !mount.is_folder()) names.insert(mount.name);
   }
   for (const MountedCopy& data : DataOf(store, service)) {
     if (data.copy.volume().kind() != NodeVolume::NAMED) names.insert(NameOf(data.copy));
@@ -276,20 +275,19 @@ std::vector<std::string> ImageVolumeWarnings(const Reader& store, const ServiceP
     if (data.copy.volume().has_slot()) image_volumes.insert(data.target);
   }
   std::set<std::string> unmounted = image_volumes;
-  for (const pb::Mount& mount : service->spec().task().container().mounts())
-    unmounted.erase(volumes::CleanPath(mount.target()));
+  for (const model::Mount& mount : model::Of(*service).Mounts()) unmounted.erase(mount.target());
   std::vector<std::string> out;
   for (const VolumeMount& mount : MountsOf(service)) {
-    if (!mount.writable || image_volumes.contains(mount.target)) continue;
+    if (!mount.writable() || image_volumes.contains(mount.target())) continue;
     for (const std::string& path : unmounted) {
-      const bool is_above = path.starts_with(mount.target + "/");
-      const bool is_beside = !ParentOf(path).empty() && ParentOf(path) == ParentOf(mount.target);
+      const bool is_above = path.starts_with(mount.target() + "/");
+      const bool is_beside = !ParentOf(path).empty() && ParentOf(path) == ParentOf(mount.target());
       // The image of PostgreSQL 18 has its VOLUME one level above that of earlier versions.
-      const bool is_below = mount.target == path + "/data";
+      const bool is_below = mount.target() == path + "/data";
       if (!is_above && !is_beside && !is_below) continue;
       out.push_back(absl::StrCat(
           "its image has the VOLUME ", path, ". Its files are not stored in ",
-          volumes::DescribeData(mount.name), " at ", mount.target,
+          volumes::DescribeData(mount.name), " at ", mount.target(),
           ", but in an anonymous volume that is removed with the service: mount a named volume at ",
           path));
     }

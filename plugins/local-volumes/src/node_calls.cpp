@@ -43,62 +43,48 @@ NodeRequest RequestForFolders(const std::string& node_id, NodeRequest::Action ac
   return request;
 }
 
-Result<NodeResponsePtr> ResponseIn(const StreamRead& read) {
-  SWARM_RETURN_IF_ERROR(read.status());
-  if (!*read) return NodeResponsePtr();
-  return (*read)->As<api::TaskStreamResponse>();
-}
-
-std::shared_ptr<ClientStream> NodeCalls::Open(const NodeRequest& request, CallOptions options) {
-  auto stream = own_->Open("/swarmd.v1.NodeVolumes/Open", std::move(options));
+NodeStream NodeCalls::Open(const NodeRequest& request, CallOptions options) {
+  NodeStream stream = OpenStream(*own_, api::NodeVolumes::kOpen, std::move(options));
   api::TaskStreamRequest first;
   *first.mutable_volume() = request;
-  stream->Send(Payload::Of(std::move(first)), [](bool) {});
+  stream.Send(std::move(first));
   return stream;
 }
 
 void NodeCalls::Ask(const NodeRequest& request, Function<void(Result<Listing>)> done) {
-  if (request.folders_size() > 1 && request.ByteSizeLong() > kMaxRequestBytes)
-    return AskInHalves(request, std::move(done));
+  scope_.Spawn(Collect(request), scope_.Bind(std::move(done)));
+}
+
+Future<Result<Listing>> NodeCalls::Ask(const NodeRequest& request) {
+  Future<Result<Listing>> answer;
+  scope_.Spawn(Collect(request), answer.Callback());
+  return answer;
+}
+
+Async<Result<Listing>> NodeCalls::Collect(NodeRequest request) {
+  if (request.folders_size() > 1 && request.ByteSizeLong() > kMaxRequestBytes) {
+    const int half = request.folders_size() / 2;
+    NodeRequest second = request;
+    second.mutable_folders()->DeleteSubrange(0, half);
+    request.mutable_folders()->DeleteSubrange(half, second.folders_size());
+    SWARM_CO_ASSIGN_OR_RETURN(const Listing begun, co_await Collect(std::move(request)));
+    SWARM_CO_ASSIGN_OR_RETURN(Listing all, co_await Collect(std::move(second)));
+    all.insert(all.end(), begun.begin(), begun.end());
+    co_return all;
+  }
   CallOptions options;
   // MEASURE, and EXCHANGE and all later values of the enum, get no timeout, because their duration
   // grows with the volume.
   if (request.action() != NodeRequest::MEASURE && request.action() < NodeRequest::EXCHANGE)
     options.timeout = kNodeTimeout;
   if (request.action() == NodeRequest::PROBE) options.timeout = kProbeTimeout;
-  calls_.emplace(++next_id_, Call{Open(request, std::move(options)), std::move(done)});
-  Read(next_id_);
-}
-
-void NodeCalls::AskInHalves(NodeRequest first, Function<void(Result<Listing>)> done) {
-  const int half = first.folders_size() / 2;
-  NodeRequest second = first;
-  second.mutable_folders()->DeleteSubrange(0, half);
-  first.mutable_folders()->DeleteSubrange(half, second.folders_size());
-  Ask(first, [this, second, done = std::move(done)](Result<Listing> begun) mutable {
-    if (!begun.ok()) return done(std::move(begun));
-    Ask(second, [begun = *std::move(begun), done = std::move(done)](Result<Listing> all) mutable {
-      if (all.ok()) all->insert(all->end(), begun.begin(), begun.end());
-      done(std::move(all));
-    });
-  });
-}
-
-void NodeCalls::Read(std::uint64_t id) {
-  calls_.at(id).stream->Read(
-      context_.Bind([this, id](const StreamRead& read) { OnRead(id, read); }));
-}
-
-void NodeCalls::OnRead(std::uint64_t id, const StreamRead& read) {
-  const auto response = ResponseIn(read);
-  Status status = response.status();
-  if (status.ok() && *response) {
-    status = AddVolumes((*response)->volume(), &calls_.at(id).volumes);
-    if (status.ok()) return Read(id);
+  const NodeStream stream = Open(request, std::move(options));
+  Listing volumes;
+  while (true) {
+    SWARM_CO_ASSIGN_OR_RETURN(const auto response, co_await ReadNext(stream));
+    if (!response) co_return volumes;
+    SWARM_CO_RETURN_IF_ERROR(AddVolumes(response->volume(), &volumes));
   }
-  Call call = std::move(calls_.extract(id).mapped());
-  if (!status.ok()) return call.done(status);
-  call.done(std::move(call.volumes));
 }
 
 }  // namespace swarm::local_volumes

@@ -2,24 +2,20 @@
 // Threading: [loop].
 #pragma once
 
-#include <cstdint>
-#include <map>
+#include <cstddef>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "copies.h"
-#include "swarm/component.h"
-#include "swarm/rpc.h"
-#include "swarmd/v1/task_streams.pb.h"
+#include "coroutines/calls.h"
+#include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::local_volumes {
 
 using NodeRequest = api::NodeVolumeRequest;
-using NodeResponsePtr = std::shared_ptr<const api::TaskStreamResponse>;
-using StreamRead = Result<std::optional<Payload>>;
+using NodeStream = TypedStream<api::TaskStreamRequest, api::TaskStreamResponse>;
 using Listing = std::vector<NodeVolume>;
 
 inline constexpr std::size_t kMaxVolumesOfNode = 100'000;
@@ -28,32 +24,23 @@ NodeRequest RequestAbout(const Copy& copy, NodeRequest::Action action);
 // `action` is LIST or PROBE.
 NodeRequest RequestForFolders(const std::string& node_id, NodeRequest::Action action,
                               const std::set<std::string>& folders);
-// Returns null if the stream has ended without an error.
-Result<NodeResponsePtr> ResponseIn(const StreamRead& read);
 
 class NodeCalls {
  public:
   NodeCalls(ComponentContext& context, std::shared_ptr<Channel> own)
-      : context_(context), own_(std::move(own)) {}
+      : own_(std::move(own)), scope_(context.shared_loop(), context.logger()) {}
 
-  std::shared_ptr<ClientStream> Open(const NodeRequest& request, CallOptions options = {});
-  // Runs an action that transfers no archive.
+  NodeStream Open(const NodeRequest& request, CallOptions options = {});
+  // Runs an action that transfers no archive. `done` never runs inside this call.
   void Ask(const NodeRequest& request, Function<void(Result<Listing>)> done);
+  // The same for a coroutine. The node completes the action even if the coroutine is cancelled.
+  Future<Result<Listing>> Ask(const NodeRequest& request);
 
  private:
-  struct Call {
-    std::shared_ptr<ClientStream> stream;
-    Function<void(Result<Listing>)> done;
-    Listing volumes{};
-  };
-  void AskInHalves(NodeRequest first, Function<void(Result<Listing>)> done);
-  void Read(std::uint64_t id);
-  void OnRead(std::uint64_t id, const StreamRead& read);
+  Async<Result<Listing>> Collect(NodeRequest request);
 
-  ComponentContext& context_;
   const std::shared_ptr<Channel> own_;
-  std::map<std::uint64_t, Call> calls_;
-  std::uint64_t next_id_ = 0;
+  AsyncScope scope_;
 };
 
 }  // namespace swarm::local_volumes

@@ -4,12 +4,12 @@
 
 #include "access/volume_owner.h"
 #include "claims.h"
+#include "conditions/task_status.h"
 #include "kit/caller.h"
+#include "model/service.h"
 #include "mount_warnings.h"
 #include "placement.h"
-#include "reasons/reasons.h"
 #include "reports.h"
-#include "service_data/labels.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
@@ -48,7 +48,7 @@ class ServiceNotices {
     if (with_advice) AddUnknownMachine();
     if (mounts_.empty() && copies_.empty()) return;
     AddWaiting();
-    if (IsDisposable(*service_)) return;
+    if (model::Of(*service_).IsDisposable()) return;
     AddLeftBehind();
     std::erase_if(copies_, [this](const Copy& copy) {
       const Copy::Claim* claim = FindClaim(copy, name_);
@@ -59,9 +59,10 @@ class ServiceNotices {
                   [](const Copy& copy) { return IsFolder(copy) && ProbeOf(copy).shared(); });
     Add(VolumeNotice::TWO_WRITERS, StartFirstWarning(store_, service_));
     if (with_advice) AddMountWarnings();
-    std::erase_if(mounts_,
-                  [](const VolumeMount& mount) { return !mount.binds_to_node || mount.folder; });
-    if (IsGlobal(*service_)) return;
+    std::erase_if(mounts_, [](const VolumeMount& mount) {
+      return !mount.binds_to_node || mount.is_folder();
+    });
+    if (model::Of(*service_).IsGlobal()) return;
     for (const VolumeMount& mount : mounts_) AddSeparateCopies(mount.name);
     for (const Copy& copy : copies_) {
       if (const NodePtr node = store_.Get<pb::Node>(copy.node_id())) AddIfUnknown(*node);
@@ -81,7 +82,7 @@ class ServiceNotices {
     VolumeNotice& notice = *out_->add_notices();
     notice.set_service_id(service_->id());
     notice.set_service(name_);
-    notice.set_stack(LabelOf(service_->spec().annotations(), access::kStackLabel));
+    notice.set_stack(model::StackOf(*service_));
     notice.set_kind(kind);
     notice.set_text(text);
   }
@@ -90,7 +91,7 @@ class ServiceNotices {
     std::size_t asked = 0;
     (void)store_.FindTasks(By::Service(service_->id()), [&](const TaskPtr& task) {
       if (task->status.state > pb::STARTING || !IsWanted(*task)) return true;
-      const auto wait = reasons::DataWaitOf(task->status.err);
+      const auto wait = conditions::DataWaitOf(task->status.err);
       if (!wait) return true;
       if (!wait->is_brief) Add(VolumeNotice::WAITING, std::string(wait->text));
       return ++asked < kMaxCopiesOfService;
@@ -147,8 +148,7 @@ class ServiceNotices {
   }
 
   void AddUnknownMachine() {
-    const std::string machine =
-        LabelOf(service_->spec().annotations(), service_data::kMachineLabel);
+    const std::string machine(model::Of(*service_).Value(option::kMachine));
     if (machine.empty() || !store_.Find<pb::Node>(By::Name(machine))->empty()) return;
     Add(VolumeNotice::UNKNOWN_NODE,
         "its label swarm.machine has no effect, because no node has the hostname " + machine +
@@ -159,7 +159,7 @@ class ServiceNotices {
   // renamed a service, and that client, unlike swarmctl, does not ask for warnings before it
   // deploys (data_plan.h).
   void AddRetainedVolumes() {
-    const std::string stack = StackOf(*service_);
+    const std::string stack = model::StackOf(*service_);
     for (const Copy& copy : stack.empty() ? copies_ : FindCopies(store_, OfStack(stack))) {
       if (!copy.volume().has_slot() || copy.stack() != stack ||
           store_.Get<pb::Service>(copy.volume().slot().service_id()))
@@ -190,7 +190,7 @@ class ServiceNotices {
     if (copies.size() < 2 || left_behind_.contains(volume) || std::ranges::all_of(copies, &IsShare))
       return;
     const auto is_mine = [this](const Copy& copy) { return IsClaimedBy(copy, name_); };
-    if (IsPerNode(*service_) && std::ranges::all_of(copies, is_mine)) return;
+    if (model::Of(*service_).IsPerNode() && std::ranges::all_of(copies, is_mine)) return;
     std::vector<std::string> nodes;
     nodes.reserve(copies.size());
     for (const Copy& copy : copies) nodes.push_back(NodeWithUsers(store_, copy));
@@ -209,10 +209,8 @@ class ServiceNotices {
   }
 
   void AddAdvice() {
-    (void)store_.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-      const auto& node = static_cast<const pb::Node&>(*message);
+    (void)store_.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
       if (node.has_description() && Allows(service_->spec().task(), node)) AddIfUnknown(node);
-      return true;
     });
     std::vector<std::string> data;
     data.reserve(copies_.size());
@@ -244,15 +242,14 @@ class ServiceNotices {
 api::ListVolumeNoticesResponse ListNotices(const Reader& store,
                                            const api::ListVolumeNoticesRequest& request) {
   api::ListVolumeNoticesResponse out;
-  const auto add = [&](const MessagePtr& service) {
-    ServiceNotices(store, std::static_pointer_cast<const pb::Service>(service), &out)
-        .AddAll(!request.service_ids().empty());
+  const auto add = [&](const ServicePtr& service) {
+    ServiceNotices(store, service, &out).AddAll(!request.service_ids().empty());
     return out.notices_size() < kMaxNotices;
   };
-  if (request.service_ids().empty()) (void)store.FindMessages(Table::kService, By::All(), add);
+  if (request.service_ids().empty()) (void)store.ForEach<pb::Service>(By::All(), add);
   std::set<std::string> seen;
   for (const std::string& id : request.service_ids()) {
-    const MessagePtr service = store.GetMessage(Table::kService, id);
+    const ServicePtr service = store.Get<pb::Service>(id);
     if (service && seen.insert(id).second && !add(service)) break;
   }
   return out;
@@ -261,7 +258,7 @@ api::ListVolumeNoticesResponse ListNotices(const Reader& store,
 void FindMissingVolumes(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
   const auto is_used = [&view](const Copy::Claim& claim) {
     const ServicePtr service = IsActive(claim) ? FindService(view, claim.service()) : nullptr;
-    return service && !IsDisposable(*service) && !IsJob(*service);
+    return service && !model::Of(*service).IsDisposable() && !model::Of(*service).IsJob();
   };
   const auto records = view.Find<pb::Resource>(MissingOn(""));
   for (const auto& record : *records) {

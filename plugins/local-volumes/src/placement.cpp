@@ -10,18 +10,16 @@
 #include "backup/records.h"
 #include "base/strings.h"
 #include "claims.h"
+#include "conditions/task_status.h"
 #include "files.h"
 #include "kit/text.h"
+#include "model/service.h"
 #include "plans.h"
-#include "project/labels.h"
 #include "project_node.h"
-#include "reasons/reasons.h"
 #include "second_writers.h"
-#include "service_data/labels.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
-#include "volumes/labels.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -69,8 +67,8 @@ class NodeChoice {
     std::erase_if(own, [this](const Copy& copy) { return !AddOwn(copy); });
     for (const VolumeMount& mount : mounts) {
       const bool has_own = std::ranges::find(own, mount.name, &NameOf) != own.end();
-      if (!mount.binds_to_node || has_own || IsGlobal(service_)) continue;
-      if (mount.folder && !IsPerNode(service_)) {
+      if (!mount.binds_to_node || has_own || model::Of(service_).IsGlobal()) continue;
+      if (mount.is_folder() && !model::Of(service_).IsPerNode()) {
         AddUnclaimedFolder(mount);
       } else {
         AddUnclaimedVolume(mount);
@@ -91,11 +89,11 @@ class NodeChoice {
       const bool swap = !WhyImmovable(store_, first).empty();
       const Copy& goes = swap ? chosen_.front() : first;
       const Copy& stays = swap ? first : chosen_.front();
-      return Nowhere(
-          reasons::DataWaitText(NameOf(stays), stays.hostname()) + " and " + Describe(goes) + ": " +
-          (IsFolder(goes)
-               ? FolderToVolumeHint(goes)
-               : "bring them together (" + MoveCommand(store_, goes, stays.hostname()) + ")"));
+      return Nowhere(conditions::DataWaitText(NameOf(stays), stays.hostname()) + " and " +
+                     Describe(goes) + ": " +
+                     (IsFolder(goes) ? FolderToVolumeHint(goes)
+                                     : "bring them together (" +
+                                           MoveCommand(store_, goes, stays.hostname()) + ")"));
     }
     if (required_.empty()) {
       for (const Copies& options : preferred_) Narrow(options);
@@ -121,7 +119,8 @@ class NodeChoice {
 
   // Adds a copy that the slot has claimed. Returns false if the slot should not return to it.
   bool AddOwn(const Copy& copy) {
-    if (IsJob(service_) && FollowsService(service_, RankedCopies(store_, NameOf(copy)))) {
+    if (model::Of(service_).IsJob() &&
+        FollowsService(service_, RankedCopies(store_, NameOf(copy)))) {
       return false;
     }
     if (!IsFolder(copy) || (CanStay(copy) && !IsSharedWithoutDatabase(copy))) {
@@ -229,7 +228,7 @@ class NodeChoice {
     std::erase_if(copies, [&](const Copy& copy) {
       return !is_allowed(copy) && !(any_allowed ? is_mine(copy) : IsClaimedBy(copy, name_));
     });
-    const bool spread = IsPerNode(service_) || (mount.folder && !follows) ||
+    const bool spread = model::Of(service_).IsPerNode() || (mount.is_folder() && !follows) ||
                         std::ranges::any_of(copies, [&](const Copy& copy) {
                           return is_mine(copy) && FindClaim(copy, name_)->per_node();
                         });
@@ -255,7 +254,7 @@ class NodeChoice {
   // take the place.
   std::vector<std::string> ReservedNodes() const {
     const std::uint64_t limit = task_.spec->placement().max_replicas();
-    if (limit == 0 || IsJob(service_)) return {};
+    if (limit == 0 || model::Of(service_).IsJob()) return {};
     std::set<std::string> nodes;
     for (const Copy& copy : FindCopies(store_, OfService(name_))) {
       if (CountOtherSlots(store_, task_, copy) < limit) continue;
@@ -267,8 +266,7 @@ class NodeChoice {
   }
 
   void AddNeighbours() {
-    auto names =
-        base::SplitNonEmpty(LabelOf(service_.spec().annotations(), volumes::kNearLabel), ", ");
+    auto names = base::SplitNonEmpty(model::Of(service_).Value(option::kVolumesNear), ", ");
     if (std::ssize(names) > kMaxMounts) names.resize(kMaxMounts);
     for (const std::string& name : names) {
       const Copies copies = RankedCopies(store_, name);
@@ -305,7 +303,7 @@ class NodeChoice {
 bool ShouldLeave(const Task& task, const ServicePtr& service, const Reader& store, TieCache& cache,
                  const Copy& copy) {
   if (!CanTake(store, copy, task)) return !AvailableNodes(store, task).empty();
-  if (!IsInProject(*service) || !project::HasNodeLabel(service->spec())) return false;
+  if (!IsInProject(*service) || !model::Of(*service).Has(option::kProjectNode)) return false;
   Task staying = task;
   staying.node_id = copy.node_id();
   return !NodeToReturnTo(staying, service, store, cache).Has(copy.node_id());
@@ -422,8 +420,8 @@ void RestrictToNodesWithContent(const Task& task, const pb::Service& service, co
   }
 }
 
-reasons::DataObstacle ObstacleOf(Copy::NodeState state) {
-  using reasons::DataObstacle;
+conditions::DataObstacle ObstacleOf(Copy::NodeState state) {
+  using conditions::DataObstacle;
   if (state == Copy::PAUSED) return DataObstacle::kNodePaused;
   if (state == Copy::DRAINED) return DataObstacle::kNodeDrained;
   if (state == Copy::DOWN) return DataObstacle::kNodeDown;
@@ -435,8 +433,8 @@ reasons::DataObstacle ObstacleOf(Copy::NodeState state) {
 std::string WaitingText(const Reader& store, const Copy& copy) {
   const Copy::NodeState state = StateOfNode(store, copy.node_id());
   const bool lost = IsLost(store, copy);
-  std::string text =
-      reasons::DataWaitText(NameOf(copy), copy.hostname(), ObstacleOf(lost ? Copy::READY : state));
+  std::string text = conditions::DataWaitText(NameOf(copy), copy.hostname(),
+                                              ObstacleOf(lost ? Copy::READY : state));
   if (lost) {
     text += copy.state() == Copy::MISSING
                 ? ", which no longer has it: mount its disk or restore its files"
@@ -489,37 +487,35 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   if (!service || !task.spec->has_container()) return {};
   Copies own = store.Count(Table::kResource) == 0 ? Copies() : OwnCopies(store, task);
   const auto with_project = [&](Affinity by_data, const Ties& ties) {
-    if (!task.node_id.empty() || (IsPerNode(*service) && !HasLoopbackPort(*service)))
+    if (!task.node_id.empty() || (model::Of(*service).IsPerNode() && !HasLoopbackPort(*service)))
       return by_data;
     return WithProjectNode(std::move(by_data), task, service, store, ties, cache);
   };
   if (own.empty() && !HasVolumeMounts(*task.spec)) {
     // Return early, because most tasks of a large cluster have neither data nor a preferred node.
-    const bool has_node =
-        IsInProject(*service) || HasLoopbackPort(*service) ||
-        !LabelOf(service->spec().annotations(), service_data::kMachineLabel).empty();
+    const bool has_node = IsInProject(*service) || HasLoopbackPort(*service) ||
+                          !model::Of(*service).Value(option::kMachine).empty();
     return has_node ? with_project({}, {}) : Affinity();
   }
   const auto mounts = MountsOf(task, store.Get<pb::Node>(task.node_id).get());
-  if (IsGlobal(*service)) {
+  if (model::Of(*service).IsGlobal()) {
     own.clear();
     for (const VolumeMount& mount : mounts) {
       auto copy = GetCopy(store, mount.name, task.node_id);
       if (copy && IsLost(store, *copy) && IsClaimedBy(*copy, task)) own.push_back(*std::move(copy));
     }
   }
-  const bool may_leave = IsJob(*service) || IsDisposable(*service);
+  const bool may_leave = model::Of(*service).IsJob() || model::Of(*service).IsDisposable();
   if (const auto locked = LockedCopy(task, store, may_leave ? Copies() : own, mounts)) {
     if (locked->operation().empty()) {
       return Nowhere(
-          reasons::DataWaitText(NameOf(*locked)) +
+          conditions::DataWaitText(NameOf(*locked)) +
           ", whose restore was interrupted: repeat the same `backup restore`. To keep the current "
           "files instead, use `volume export`, and `volume import` with --replace");
     }
-    return Nowhere(reasons::DataWaitText(NameOf(*locked)) + ", which is being " +
-                   locked->operation());
+    return Nowhere(conditions::OperationWaitText(NameOf(*locked), locked->operation()));
   }
-  if (IsDisposable(*service)) return with_project({}, {});
+  if (model::Of(*service).IsDisposable()) return with_project({}, {});
   if (task.node_id.empty()) AddFullCopies(store, task, &own);
   const bool may_be_left =
       task.node_id.empty() && std::ranges::any_of(own, &IsUnwritten, &Copy::volume);
@@ -544,7 +540,7 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
 
 Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reader& store,
                        const Ties& ties) {
-  if (IsGlobal(service) || IsDisposable(service)) return {};
+  if (model::Of(service).IsGlobal() || model::Of(service).IsDisposable()) return {};
   Copies own = OwnCopies(store, task);
   std::erase_if(own, [](const Copy& copy) { return IsUnwritten(copy.volume()); });
   const auto mounts = MountsOf(task, nullptr);
@@ -556,7 +552,8 @@ Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reade
 
 Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& cache) {
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
-  if (!service || !IsInProject(*service) || !project::HasNodeLabel(service->spec())) return {};
+  if (!service || !IsInProject(*service) || !model::Of(*service).Has(option::kProjectNode))
+    return {};
   Affinity home = NodeToReturnTo(task, service, store, cache);
   if (home.Has(task.node_id)) return home;
   // The task moves only if a new task would go there too. Its data may hold it back.

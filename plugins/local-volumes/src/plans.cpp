@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "claims.h"
 #include "constraint/eligibility.h"
+#include "model/service.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
 #include "users.h"
@@ -198,7 +199,7 @@ Copies WithCompanions(const Reader& store, const Copy& first, std::vector<std::s
 
 Result<Copy> SourceOfCopying(const Reader& store, const api::CopyLocalVolumeRequest& request) {
   const std::string name =
-      request.name().starts_with('/') ? volumes::CleanPath(request.name()) : request.name();
+      request.name().starts_with('/') ? model::CleanPath(request.name()) : request.name();
   if (name != request.target_name())
     return ChooseCopy(store, name, request.node_id(), true, "--from");
   Copies aside = FindCopies(store, Named(name));

@@ -4,18 +4,17 @@
 #include <string>
 
 #include "claims.h"
-#include "project/labels.h"
+#include "model/service.h"
 #include "users.h"
-#include "volumes/task_mounts.h"
 
 namespace swarm::local_volumes {
 
 pb::ServiceSpec WithNode(pb::ServiceSpec spec, const std::string& former,
                          const std::string& present) {
-  const std::string prefix = project::MountLabelValue(former, "");
+  const std::string prefix = model::ProjectPathValue(former, "");
   for (auto& [key, value] : *spec.mutable_annotations()->mutable_labels()) {
-    if (key.starts_with(project::kMountLabelPrefix) && value.starts_with(prefix))
-      value = project::MountLabelValue(present, value.substr(prefix.size()));
+    if (option::kProjectPath.Covers(key) && value.starts_with(prefix))
+      value = model::ProjectPathValue(present, value.substr(prefix.size()));
   }
   std::ranges::replace(*spec.mutable_task()->mutable_placement()->mutable_constraints(),
                        "node.id==" + former, "node.id==" + present);
@@ -24,11 +23,7 @@ pb::ServiceSpec WithNode(pb::ServiceSpec spec, const std::string& former,
 
 std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
                                                     const pb::Service& service) {
-  for (const auto& [key, value] : service.spec().annotations().labels()) {
-    const std::size_t colon = value.find(":/");
-    if (!key.starts_with(project::kMountLabelPrefix) || colon == std::string::npos) continue;
-    const std::string former = value.substr(0, colon);
-    const std::string folder = volumes::CleanPath(value.substr(colon + 1));
+  for (const auto& [former, folder] : model::Of(service).ProjectPaths()) {
     // Change nothing while the former node is up or still has the folder's current record. That
     // record moves to the new node once the new node has listed the folder.
     const auto old = GetCopy(store, folder, former);
@@ -42,7 +37,7 @@ std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
                                          : !node || HostnameOf(*node) == copy.hostname() ||
                                                HostnameOf(*node).ends_with("-lost");
       if (!replaces_old_copy) continue;
-      if (copy.stack() == StackOf(service) || IsClaimedBy(copy, ServiceName(service)))
+      if (copy.stack() == model::StackOf(service) || IsClaimedBy(copy, ServiceName(service)))
         return WithNode(service.spec(), former, copy.node_id());
     }
   }

@@ -13,13 +13,10 @@
 #include "claims.h"
 #include "constraint/eligibility.h"
 #include "constraint/platforms.h"
-#include "kit/caller.h"
+#include "model/service.h"
 #include "privileges/labels.h"
-#include "project/labels.h"
 #include "service/validation.h"
-#include "service_data/labels.h"
 #include "swarm/times.h"
-#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -35,8 +32,9 @@ constexpr kit::Records<google::protobuf::StringValue> kProjectNodes(
 
 // Returns the node that a label names by hostname. A machine that has joined again has two nodes
 // with that hostname, so prefer the more available node.
-NodePtr NodeInLabel(const Reader& store, const pb::Service& service, std::string_view key) {
-  const std::string hostname = LabelOf(service.spec().annotations(), key);
+NodePtr NodeInLabel(const Reader& store, const pb::Service& service,
+                    const option::Option<std::string_view>& label) {
+  const std::string hostname(model::Of(service).Value(label));
   if (hostname.empty()) return nullptr;
   NodePtr out;
   const auto nodes = store.Find<pb::Node>(By::Name(hostname));
@@ -54,25 +52,23 @@ bool IsReady(const Reader& store, const pb::Node& node) {
 // Returns whether the service depends on its machine's files, ports, network or devices.
 bool UsesMachine(const Reader& store, const ServicePtr& service, bool counts_volumes) {
   const pb::ServiceSpec& spec = service->spec();
-  const pb::ContainerSpec& container = spec.task().container();
-  const auto is_local = [&](const pb::Mount& mount) {
-    if (mount.type() == pb::Mount::BIND)
-      return !IsDisposable(*service) || !volumes::MayHoldData(mount.source());
-    const pb::Driver& driver = mount.volume_options().driver_config();
-    return counts_volumes && mount.type() == pb::Mount::VOLUME && !mount.source().empty() &&
-           !IsDisposable(*service) && volumes::IsOnLocalDisk(driver.name(), driver.options());
+  const model::Service user = model::Of(spec);
+  const auto is_local = [&](const model::Mount& mount) {
+    const bool is_folder = mount.Is(model::Mount::Kind::kFolder);
+    // A path of the system, such as a socket, ties even a disposable service to its machine.
+    if (!mount.HoldsDataOnNode()) return is_folder;
+    return !user.IsDisposable() && (is_folder || counts_volumes);
   };
   const auto is_host_network = [&store](const pb::NetworkAttachmentConfig& use) {
     const auto network = store.Get<pb::Network>(use.target());
     return network && constraint::DriverOf(*network) == "host";
   };
   const auto asked = privileges::ReadLabels(spec);
-  return std::ranges::any_of(container.mounts(), is_local) ||
+  return std::ranges::any_of(user.Mounts(), is_local) ||
          std::ranges::any_of(spec.task().networks(), is_host_network) ||
-         std::ranges::any_of(container.hosts(),
+         std::ranges::any_of(user.container().hosts(),
                              [](const auto& line) { return line.starts_with("host-gateway "); }) ||
-         std::ranges::count(spec.endpoint().ports(), pb::PortConfig::HOST,
-                            &pb::PortConfig::publish_mode) > 0 ||
+         user.HasHostPort() ||
          (asked.ok() && (asked->privileged || !asked->devices.empty() || asked->gpus ||
                          !asked->publish_address.empty()));
 }
@@ -105,7 +101,7 @@ class Project {
   // Returns the service's project, including the services that a deployment has yet to create.
   static Project Of(const Reader& store, const ServicePtr& service, const TieCache& cache) {
     const std::string stack = TieKeyOf(*service);
-    if (stack != StackOf(*service)) return {store, "", {service}};
+    if (stack != model::StackOf(*service)) return {store, "", {service}};
     Group all = ServicesOfStack(store, stack);
     for (const ServicePtr& planned : cache.DeploymentOf(stack, false).services) {
       if (!FindService(store, ServiceName(*planned))) all.push_back(planned);
@@ -119,11 +115,11 @@ class Project {
     const auto record = kProjectNodes.Get(store_, stack_);
     const NodePtr former = record ? store_.Get<pb::Node>(record->value()) : CommonNode();
     if (NodePtr node = NodeWithData(former)) return node;
-    if (NodePtr node = FirstNodeInLabel(service_data::kMachineLabel)) return node;
+    if (NodePtr node = FirstNodeInLabel(option::kMachine)) return node;
     // A project with folders does not follow a network's node here. Only asking the nodes (probing)
     // reveals which node has a folder, so ChooseNode decides for such a project.
     const bool has_folders = std::ranges::any_of(services_, [](const ServicePtr& service) {
-      return std::ranges::any_of(MountsOf(service), &VolumeMount::folder);
+      return std::ranges::any_of(MountsOf(service), &VolumeMount::is_folder);
     });
     const NodePtr neighbour = has_folders ? nullptr : NodeOfNetwork();
     return neighbour ? neighbour : former;
@@ -139,7 +135,7 @@ class Project {
                            [](const ServicePtr& other) { return !IsInProject(*other); });
     }
     std::vector<NodePtr> nodes = NodesForServices(store_, ties, all);
-    for (const NodePtr& preference : {NodeOfNetwork(), FirstNodeInLabel(project::kNodeLabel)})
+    for (const NodePtr& preference : {NodeOfNetwork(), FirstNodeInLabel(option::kProjectNode)})
       KeepIfAny([&preference](
                     const pb::Node& node) { return preference && preference->id() == node.id(); },
                 &nodes);
@@ -177,7 +173,7 @@ class Project {
           (!spec.task().placement().platforms().empty() &&
            !constraint::HasPlatform(spec.task().placement(), node)))
         return "cannot run service " + ServiceName(*service);
-      if (!IsJob(*service)) own.Add(spec.task(), spec.endpoint());
+      if (!model::Of(*service).IsJob()) own.Add(spec.task(), spec.endpoint());
     }
     if (own.cpus <= 0 && own.memory <= 0 && own.ports.empty()) return "";
     Demand others;
@@ -202,15 +198,13 @@ class Project {
   void ForOtherTasks(const pb::Node& node, const std::function<bool(const Task&)>& visit) const {
     (void)store_.FindTasks(By::Node(node.id()), [&](const TaskPtr& task) {
       return !IsWanted(*task) || !IsOnNode(*task) || !task->service_annotations ||
-             (!stack_.empty() &&
-              LabelOf(*task->service_annotations, access::kStackLabel) == stack_) ||
-             visit(*task);
+             (!stack_.empty() && model::StackOf(*task) == stack_) || visit(*task);
     });
   }
 
-  NodePtr FirstNodeInLabel(std::string_view key) const {
+  NodePtr FirstNodeInLabel(const option::Option<std::string_view>& label) const {
     for (const ServicePtr& service : services_) {
-      if (NodePtr node = NodeInLabel(store_, *service, key)) return node;
+      if (NodePtr node = NodeInLabel(store_, *service, label)) return node;
     }
     return nullptr;
   }
@@ -231,11 +225,11 @@ class Project {
     NodePtr first;
     for (const ServicePtr& service : services_) {
       for (const VolumeMount& mount : MountsOf(service)) {
-        if (!mount.binds_to_node || IsDisposable(*service)) continue;
+        if (!mount.binds_to_node || model::Of(*service).IsDisposable()) continue;
         const Copies copies = RankedCopies(store_, mount.name);
         auto copy = std::ranges::find_if(
             copies, [&](const Copy& one) { return IsClaimedBy(one, ServiceName(*service)); });
-        if (copy == copies.end() && !mount.folder) copy = copies.begin();
+        if (copy == copies.end() && !mount.is_folder()) copy = copies.begin();
         if (copy == copies.end() || IsShare(*copy) || ProbeOf(*copy).shared()) continue;
         if (former && former->id() == copy->node_id()) return former;
         if (!first) first = store_.Get<pb::Node>(copy->node_id());
@@ -259,12 +253,12 @@ class Project {
       const auto network = store_.Get<pb::Network>(id);
       if (!network || network->spec().annotations().labels().contains(services::kPredefinedLabel))
         continue;
-      const std::string owner = LabelOf(network->spec().annotations(), access::kStackLabel);
+      const std::string owner = model::StackOf(*network);
       if (owner == stack_) continue;
       const auto users = store_.Find<pb::Service>(By::ReferencedNetwork(id));
       for (const ServicePtr& user : *users) {
         const WallTime created = ToWallTime(user->meta().created_at());
-        const std::string other = StackOf(*user);
+        const std::string other = model::StackOf(*user);
         if (created >= oldest || !IsInProject(*user) || other == stack_ ||
             other != TieKeyOf(*user) || (!owner.empty() && other != owner))
           continue;
@@ -300,13 +294,12 @@ std::string WaitingForNode(const Reader& store, const pb::Service& service, cons
 
 bool IsInProject(const pb::Service& service) {
   const pb::ServiceSpec& spec = service.spec();
+  const model::Service asked = model::Of(spec);
   const bool is_labelled =
-      project::HasNodeLabel(spec) ||
-      (spec.annotations().labels().contains(std::string(service_data::kMachineLabel)) &&
-       spec.task().placement().constraints().empty());
-  return is_labelled && !IsPerNode(service) && spec.replicated().replicas() <= 1 &&
-         spec.replicated_job().max_concurrent() <= 1 &&
-         LabelOf(spec.annotations(), "swarm.rebalance") != "true";
+      asked.Has(option::kProjectNode) ||
+      (asked.Has(option::kMachine) && spec.task().placement().constraints().empty());
+  return is_labelled && !asked.IsPerNode() && spec.replicated().replicas() <= 1 &&
+         spec.replicated_job().max_concurrent() <= 1 && !asked.Value(option::kRebalance);
 }
 
 Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& service,
@@ -321,9 +314,9 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
                                 }));
   // Without the label swarm.project-node, a service waits for a node only if it publishes a port at
   // 127.0.0.1.
-  const bool has_project_label = project::HasNodeLabel(service->spec());
+  const bool has_project_label = model::Of(*service).Has(option::kProjectNode);
   const bool has_port = HasLoopbackPort(*service);
-  NodePtr node = NodeInLabel(store, *service, service_data::kMachineLabel);
+  NodePtr node = NodeInLabel(store, *service, option::kMachine);
   const bool is_named = node && (has_project_label || has_port || !follows);
   bool fits = true;
   if (follows && !is_named) {
@@ -364,7 +357,7 @@ Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reade
   Affinity out{{task.node_id}};
   if (store.Count(Table::kNode) == 1) return out;
   const Project project = Project::Of(store, service, cache);
-  NodePtr node = NodeInLabel(store, *service, service_data::kMachineLabel);
+  NodePtr node = NodeInLabel(store, *service, option::kMachine);
   if (!node) node = project.Node(*service, cache, &out.pending);
   if (node && node->id() != task.node_id && IsReady(store, *node) &&
       project.WhyUnfit(*node).empty() && Allows(*task.spec, *node) &&
@@ -376,7 +369,7 @@ Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reade
 void RecordProjectNode(Transaction& tx, const Task& task, TieCache& cache) {
   const ServicePtr service = tx.Get<pb::Service>(task.service_id);
   if (!service || !IsInProject(*service)) return;
-  const std::string stack = StackOf(*service);
+  const std::string stack = model::StackOf(*service);
   if (stack != TieKeyOf(*service)) return;
   bool pending = false;
   const NodePtr node = Project::Of(tx, service, cache).Node(*service, cache, &pending);
@@ -397,10 +390,10 @@ api::VolumeNotice DescribeProjectNode(const Reader& store, const Ties& ties,
                                       const std::vector<ServicePtr>& planned) {
   api::VolumeNotice out;
   const auto first = std::ranges::find_if(planned, [](const ServicePtr& service) {
-    return project::HasNodeLabel(service->spec()) && IsInProject(*service);
+    return model::Of(*service).Has(option::kProjectNode) && IsInProject(*service);
   });
   if (first == planned.end() || store.Count(Table::kNode) < 2) return out;
-  out.set_stack(StackOf(**first));
+  out.set_stack(model::StackOf(**first));
   const Project project(store, out.stack(), planned);
   NodePtr node = project.KnownNode();
   if (!node) node = project.ChooseNode(ties);

@@ -9,6 +9,7 @@
 #include "base/canonical_bytes.h"
 #include "claims.h"
 #include "files.h"
+#include "model/service.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
@@ -74,7 +75,7 @@ bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, WallTime no
     return false;
   }
   Copy::Claim& claim = ClaimOf(*service, copy);
-  claim.set_global(IsGlobal(*service));
+  claim.set_global(model::Of(*service).IsGlobal());
   const TaskPtr task = LastUserOf(store, *copy);
   if (!task) return false;
   if (task->node_id != copy->node_id()) {

@@ -7,12 +7,11 @@
 #include "base/strings.h"
 #include "claims.h"
 #include "constraint/eligibility.h"
+#include "model/service.h"
 #include "project_folders.h"
 #include "service/version.h"
 #include "swarm/times.h"
 #include "users.h"
-#include "volumes/task_mounts.h"
-#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -28,8 +27,8 @@ Result<Copy> ModelOf(const Reader& store, const Copy& wanted) {
   Copy model = NewCopy(name, *NodeOf(store, wanted), Copy::SET_ASIDE);
   model.set_stack(wanted.stack());
   if (!wanted.stack().empty())
-    (*model.mutable_volume()->mutable_labels())[volumes::kNamespaceLabel] = wanted.stack();
-  if (name == volumes::CleanPath(name) && volumes::MayHoldData(name)) {
+    model::SetStack(wanted.stack(), model.mutable_volume()->mutable_labels());
+  if (name == model::CleanPath(name) && model::MayHoldData(name)) {
     model.mutable_volume()->set_kind(NodeVolume::FOLDER);
   } else {
     SWARM_RETURN_IF_ERROR(CheckName(name));

@@ -7,17 +7,14 @@
 #include <utility>
 
 #include "claims.h"
-#include "jobs/one_off.h"
-#include "kit/caller.h"
-#include "reasons/reasons.h"
-#include "service_data/labels.h"
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
+#include "model/service.h"
 #include "slots/handover.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
 #include "volumes/expectation.h"
-#include "volumes/labels.h"
 #include "volumes/lenient_writers.h"
-#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -27,8 +24,7 @@ const pb::ContainerSpec& ContainerOf(const ServicePtr& service) {
 }
 
 bool MayShare(const Overlap& overlap) {
-  return service_data::HasPolicy(overlap.service->spec().annotations(), service_data::kShared) ||
-         service_data::HasPolicy(overlap.other->spec().annotations(), service_data::kShared);
+  return model::Of(*overlap.service).SharesData() || model::Of(*overlap.other).SharesData();
 }
 
 volumes::Writer WriterOf(const Reader& store, const ServicePtr& service) {
@@ -73,17 +69,15 @@ bool MayShareNode(const Reader& store, const pb::Service& a, const pb::Service& 
   });
 }
 
-// Returns whether the service's Compose file declares the volume. Clients put the stack's label on
-// a declared volume, but not on an external volume.
+// Returns whether the service's Compose file declares the volume, so that it is not external.
 bool Declares(const ServicePtr& service, const std::string& volume) {
-  return std::ranges::any_of(ContainerOf(service).mounts(), [&volume](const pb::Mount& mount) {
-    return mount.source() == volume &&
-           mount.volume_options().labels().contains(access::kStackLabel);
+  return std::ranges::any_of(model::Of(*service).Mounts(), [&volume](const model::Mount& mount) {
+    return mount.source() == volume && mount.declaring_stack() != nullptr;
   });
 }
 
 std::string ComposeKeyOf(const pb::Service& service) {
-  const std::string prefix = StackOf(service) + "_";
+  const std::string prefix = model::StackOf(service) + "_";
   return ServiceName(service).substr(ServiceName(service).starts_with(prefix) ? prefix.size() : 0);
 }
 
@@ -91,8 +85,9 @@ std::string ComposeKeyOf(const pb::Service& service) {
 // user's intent, the more alike the two must be.
 bool TakesPlaceOfOther(const Reader& store, const Overlap& overlap, Intent intent) {
   const auto& [service, other, data, same_target] = overlap;
-  if (intent == Intent::kInSameFiles || IsJob(*service) || IsJob(*other) || MayShare(overlap) ||
-      IsDisposable(*service) || StackOf(*service).empty() || StackOf(*other).empty()) {
+  if (intent == Intent::kInSameFiles || model::Of(*service).IsJob() || model::Of(*other).IsJob() ||
+      MayShare(overlap) || model::Of(*service).IsDisposable() || model::StackOf(*service).empty() ||
+      model::StackOf(*other).empty()) {
     return false;
   }
   if (AreTwoServers(store, overlap)) return true;
@@ -103,7 +98,7 @@ bool TakesPlaceOfOther(const Reader& store, const Overlap& overlap, Intent inten
   if (intent == Intent::kLeftOut)
     return same_program || (same_target && (same_image || HasDatabase(store, data.name)));
   const bool is_twin = same_program && same_target && std::ranges::is_permutation(a.env(), b.env());
-  if (StackOf(*service) == StackOf(*other)) {
+  if (model::StackOf(*service) == model::StackOf(*other)) {
     // Without their own commands, only the images determine what the two services run.
     return is_twin || (same_target && !HasOwnCommand(a) && !HasOwnCommand(b) &&
                        DatabaseUseIn(store, data.name) >= FolderProbe::TOP_LEVEL);
@@ -144,7 +139,7 @@ TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
     if (TaskPtr ending = store.GetTask(at->second); MayStillWrite(store, ending)) return ending;
   }
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
-  if (mount.templated) return nullptr;
+  if (mount.templated()) return nullptr;
   volumes::DatabaseUse use = DatabaseUseIn(store, mount.name);
   for (const auto& [node, probe] : ties.ProbesOf(mount.name))
     use = std::max(use, volumes::DatabaseUseOf(probe));
@@ -152,7 +147,7 @@ TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
   others.push_back(service);
   for (const ServicePtr& other : others) {
     if (!CommonDataOf(*other).contains(mount.name)) continue;
-    if (!IsExclusive(*service) && !IsExclusive(*other) &&
+    if (!model::Of(*service).IsExclusive() && !model::Of(*other).IsExclusive() &&
         !IsSecondWriter(store, service, other, use))
       continue;
     for (const TaskPtr& writer : TasksOf(store, By::Service(other->id()))) {
@@ -170,7 +165,7 @@ bool MayBeCreating(const Reader& store, const Ties& ties, const Task& task,
                    const VolumeMount& mount) {
   constexpr Duration kCreation = std::chrono::seconds(2);
   const auto has_files = [](const auto& probe) { return probe.second.has_files(); };
-  if (!mount.folder || mount.templated || task.slot == 0 ||
+  if (!mount.is_folder() || mount.templated() || task.slot == 0 ||
       std::ranges::any_of(ties.ProbesOf(mount.name), has_files))
     return false;
   bool is_young = false;
@@ -199,7 +194,7 @@ bool Replaces(const Reader& store, const Task& next, const Task& old) {
 }
 
 bool IsOnShare(const Ties& ties, const VolumeMount& mount) {
-  if (!mount.folder) return !mount.binds_to_node;
+  if (!mount.is_folder()) return !mount.binds_to_node;
   const NodeProbes& probes = ties.ProbesOf(mount.name);
   return probes.size() > 1 &&
          (volumes::SeeSameFiles(probes.begin()->second, probes.rbegin()->second) ||
@@ -237,7 +232,7 @@ std::vector<Overlap> NewOverlaps(const Reader& store, const ServicePtr& service,
 
 std::vector<ServicePtr> PossibleWriters(const Reader& store, const ServicePtr& service) {
   if (CommonDataOf(*service).empty()) return {};
-  std::vector<ServicePtr> out = ServicesOfStack(store, StackOf(*service));
+  std::vector<ServicePtr> out = ServicesOfStack(store, model::StackOf(*service));
   for (const Copy& copy : RelatedCopies(store, service)) {
     for (const Copy::Claim& claim : copy.claims()) {
       ServicePtr other = FindService(store, claim.service());
@@ -263,29 +258,30 @@ bool AreTwoServers(const Reader& store, const Overlap& overlap) {
 }
 
 bool MustStopOtherFirst(const Reader& store, const Overlap& overlap) {
-  return (overlap.same_target && !IsJob(*overlap.service) && !MayShare(overlap)) ||
+  return (overlap.same_target && !model::Of(*overlap.service).IsJob() && !MayShare(overlap)) ||
          !WhyRefused(store, overlap, Intent::kLeftOut).empty();
 }
 
 std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent intent) {
   const std::string& other = ServiceName(*overlap.other);
-  const std::string stack = StackOf(*overlap.other);
+  const std::string stack = model::StackOf(*overlap.other);
   const std::string both =
       "it would write to " + volumes::DescribeData(overlap.data.name) + " beside service " + other;
   const bool in_stack =
-      !stack.empty() && stack == StackOf(*overlap.service) && intent != Intent::kInSameFiles;
+      !stack.empty() && stack == model::StackOf(*overlap.service) && intent != Intent::kInSameFiles;
   const std::string replacement_hint =
       std::string("\nhint: if it replaces that service, ") +
       (in_stack ? "deploy with --prune" : "first run `swarmctl service remove " + other + "`");
   // A second stack is often a copy of the first, such as one for staging.
   std::string own_data;
-  if (stack != StackOf(*overlap.service)) {
+  if (stack != model::StackOf(*overlap.service)) {
     own_data = std::string("\nhint: if it should have its own data, mount another ") +
                (overlap.data.name.starts_with('/') ? "folder" : "volume");
   }
-  if (IsExclusive(*overlap.service) || IsExclusive(*overlap.other)) {
+  if (model::Of(*overlap.service).IsExclusive() || model::Of(*overlap.other).IsExclusive()) {
     const std::string forbidden = both + ", which the label swarm.volumes=exclusive forbids";
-    if (own_data.empty() && IsJob(*overlap.service) != IsJob(*overlap.other)) {
+    if (own_data.empty() &&
+        model::Of(*overlap.service).IsJob() != model::Of(*overlap.other).IsJob()) {
       return forbidden +
              "\nhint: a job cannot write while the server runs; run a migration in the server's "
              "own command instead, as in `sh -c 'migrate && exec serve'`. If the job only reads, "
@@ -342,19 +338,17 @@ void MarkStrictWriter(const Reader& store, Task* task) {
   if (volumes::WrittenDataOf(container).empty() ||
       volumes::IsLenientWriter(store, task->service_id, container))
     return;
-  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
-  (*extras->annotations.mutable_labels())[std::string(volumes::kStrictWriterLabel)] = "true";
-  task->extras = std::move(extras);
+  conditions::MarkStrictWriter(task);
 }
 
 Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb::ServiceSpec& spec,
                            const pb::ServiceSpec* before) {
   // Skip the job of `swarmctl run`, because the hints in a refusal would not apply to it. The job's
   // node still checks for a second writer.
-  if (!HasVolumeMounts(spec.task()) || jobs::IsOneOff(spec)) return Status::Ok();
+  if (!HasVolumeMounts(spec.task()) || model::Of(spec).IsOneOff()) return Status::Ok();
   const ServicePtr service = ServiceWith(spec, "");
-  const std::array plans = {cache.DeploymentOf(StackOf(*service), false),
-                            cache.DeploymentOf(StackOf(*service), true)};
+  const std::array plans = {cache.DeploymentOf(model::StackOf(*service), false),
+                            cache.DeploymentOf(model::StackOf(*service), true)};
   for (const Overlap& overlap :
        NewOverlaps(store, service, before, PossibleWriters(store, service))) {
     // Skip the check if both services were in a data plan, which swarmctl requests before a
@@ -381,11 +375,9 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
 
 void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& task,
                           const std::vector<VolumeMount>& mounts, constraint::Affinity* affinity) {
-  if (!task.node_id.empty() ||
-      service_data::HasPolicy(*task.service_annotations, service_data::kShared))
-    return;
+  if (!task.node_id.empty() || model::Of(task).SharesData()) return;
   for (const VolumeMount& mount : mounts) {
-    if (!mount.writable || !IsOnShare(ties, mount)) continue;
+    if (!mount.writable() || !IsOnShare(ties, mount)) continue;
     const TaskPtr writer = WriterOfShare(store, ties, task, mount);
     if (!writer) {
       affinity->pending = affinity->pending || MayBeCreating(store, ties, task, mount);
@@ -396,7 +388,9 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
                        (!affinity->required || affinity->Has(writer->node_id));
     const bool unreachable = IsOnUnreachableNode(store, *writer);
     *affinity = {
-        {}, true, reasons::WriterWaitText(mount.name, writer->id, SlotName(*writer), unreachable)};
+        {},
+        true,
+        conditions::WriterWaitText(mount.name, writer->id, SlotName(*writer), unreachable)};
     if (unreachable) {
       affinity->reason += ": if that machine is off, run `swarmctl node drain " +
                           HostnameOf(*store.Get<pb::Node>(writer->node_id)) + "`";
@@ -407,19 +401,19 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
 }
 
 std::string WrittenByText(const std::string& data, const Task& writer) {
-  return reasons::WriterWaitText(data, writer.id, SlotName(writer));
+  return conditions::WriterWaitText(data, writer.id, SlotName(writer));
 }
 
 bool WaitsForWriter(const Task& task) {
   if (!IsWanted(task) || task.status.state > pb::STARTING) return false;
-  const auto wait = reasons::DataWaitOf(task.status.err);
+  const auto wait = conditions::DataWaitOf(task.status.err);
   return wait && !wait->writer_id.empty();
 }
 
 Status EndAwaitedPredecessor(Transaction& tx, const std::string& task_id) {
   const TaskPtr task = tx.GetTask(task_id);
   if (!task || !WaitsForWriter(*task)) return Status::Ok();
-  const TaskPtr old = tx.GetTask(reasons::DataWaitOf(task->status.err).value().writer_id);
+  const TaskPtr old = tx.GetTask(conditions::DataWaitOf(task->status.err).value().writer_id);
   if (!old || !Replaces(tx, *task, *old) || IsOnUnreachableNode(tx, *old)) return Status::Ok();
   auto stopped = std::make_shared<Task>(*old);
   stopped->desired_state = pb::SHUTDOWN;

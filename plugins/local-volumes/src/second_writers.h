@@ -45,8 +45,8 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
 // Like WhyRefused, for a writer that is not a task, such as a container of Docker Compose. The
 // nodes must have listed the service's volumes just before, because their lists name such writers.
 std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const ServicePtr& service);
-// Adds volumes::kStrictWriterLabel to a task that is being assigned. The label forbids the task to
-// share a database's files with tasks of other stacks. The task gets no label if its service is
+// Marks a task that is being assigned as a strict writer. The mark forbids the task to
+// share a database's files with tasks of other stacks. The task gets no mark if its service is
 // a lenient writer (volumes/lenient_writers.h).
 void MarkStrictWriter(const Reader& store, Task* task);
 // Returns whether the other service, which the deployment removes, must stop first.

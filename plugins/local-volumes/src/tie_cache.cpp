@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "jobs/one_off.h"
+#include "model/service.h"
 
 namespace swarm::local_volumes {
 
 std::string TieKeyOf(const pb::Service& service) {
-  const std::string stack = StackOf(service);
+  const std::string stack = model::StackOf(service);
   const bool in_stack = !stack.empty() && ServiceName(service).starts_with(stack + "_") &&
-                        !jobs::IsOneOff(service.spec());
+                        !model::Of(service).IsOneOff();
   return in_stack ? stack : " " + service.id();
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "claims.h"
+#include "model/service.h"
 #include "swarm/times.h"
 
 namespace swarm::local_volumes {
@@ -29,9 +30,9 @@ std::vector<ServicePtr> ServicesOfKey(const Reader& store, const std::string& ke
 std::set<std::string> FoldersOf(const Reader& store, const std::vector<ServicePtr>& services) {
   std::set<std::string> out;
   for (const ServicePtr& service : services) {
-    if (IsGlobal(*service) || IsDisposable(*service)) continue;
+    if (model::Of(*service).IsGlobal() || model::Of(*service).IsDisposable()) continue;
     for (const VolumeMount& mount : MountsOf(service)) {
-      if (mount.folder) out.insert(mount.name);
+      if (mount.is_folder()) out.insert(mount.name);
     }
     // The claimed copies supply the paths that a template gives the other slots.
     for (const Copy& copy : FindCopies(store, OfService(ServiceName(*service)))) {
@@ -61,7 +62,7 @@ std::multimap<std::string, std::string> EndingWriters(const Reader& store) {
     const ServicePtr service = store.Get<pb::Service>(task->service_id);
     if (service && HasTasks(service->spec())) return true;
     for (const VolumeMount& mount : MountsOf(*task, nullptr)) {
-      if (mount.writable) out.emplace(mount.name, task->id);
+      if (mount.writable()) out.emplace(mount.name, task->id);
     }
     return true;
   });

@@ -7,6 +7,7 @@
 #include "claims.h"
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
+#include "model/service.h"
 #include "volumes/expectation.h"
 
 namespace swarm::local_volumes {
@@ -17,15 +18,13 @@ namespace {
 std::set<std::string> TiesOf(const ServicePtr& service, const Ties& ties,
                              const std::set<std::string>& written) {
   std::set<std::string> out;
-  if (IsPerNode(*service) || IsDisposable(*service)) return out;
+  if (model::Of(*service).IsPerNode() || model::Of(*service).IsDisposable()) return out;
   for (const VolumeMount& mount : MountsOf(service)) {
-    if (mount.templated) continue;
-    if (!mount.folder && mount.binds_to_node) out.insert(mount.name);
-    if (!mount.folder || !ties.IsOnOneNode(mount.name)) continue;
+    if (mount.templated()) continue;
+    if (!mount.is_folder() && mount.binds_to_node) out.insert(mount.name);
+    if (!mount.is_folder() || !ties.IsOnOneNode(mount.name)) continue;
     for (const std::string& path : written) {
-      const bool overlaps = path == mount.name || path.starts_with(mount.name + "/") ||
-                            mount.name.starts_with(path + "/");
-      if (overlaps) out.insert(path);
+      if (model::IsWithin(path, mount.name) || model::IsWithin(mount.name, path)) out.insert(path);
     }
   }
   return out;
@@ -47,7 +46,7 @@ class GroupChoice {
   std::vector<NodePtr> Choose() && {
     for (const ServicePtr& member : group_) {
       for (const VolumeMount& mount : MountsOf(member)) {
-        if (!mount.templated) FollowData(mount);
+        if (!mount.templated()) FollowData(mount);
       }
     }
     for (const ServicePtr& member : group_) {
@@ -66,7 +65,7 @@ class GroupChoice {
   }
 
   void FollowData(const VolumeMount& mount) {
-    if (!mount.folder) {
+    if (!mount.is_folder()) {
       const Copies copies = mount.binds_to_node && HasSeveralServices(group_)
                                 ? RankedCopies(store_, mount.name)
                                 : Copies();
@@ -84,7 +83,7 @@ class GroupChoice {
     };
     follow([&mount](const FolderProbe& probe) {
       return probe.state() == FolderProbe::NO_FOLDER ||
-             (mount.must_exist && probe.state() == FolderProbe::FOLDER);
+             (mount.must_exist() && probe.state() == FolderProbe::FOLDER);
     });
     for (const Copy& copy : FindCopies(store_, Named(mount.name))) {
       if (!IsCurrent(copy))
@@ -131,7 +130,7 @@ void FindGroups(const std::vector<ServicePtr>& services, Ties* ties) {
   std::set<std::string> written;
   for (const ServicePtr& service : services) {
     for (const VolumeMount& mount : MountsOf(service)) {
-      if (mount.folder && mount.binds_to_node && ties->IsOnOneNode(mount.name))
+      if (mount.is_folder() && mount.binds_to_node && ties->IsOnOneNode(mount.name))
         written.insert(mount.name);
     }
   }
@@ -207,7 +206,7 @@ std::vector<std::string> NodesOfGroup(const Reader& store, const Ties& ties, con
   };
   const bool is_free =
       !HasSeveralServices(group) && std::ranges::none_of(MountsOf(service), is_uneven);
-  if (is_free || IsPerNode(*service)) return {};
+  if (is_free || model::Of(*service).IsPerNode()) return {};
   const std::vector<NodePtr> all = AvailableNodes(store, task);
   std::vector<NodePtr> nodes = GroupChoice(store, ties, group, all).Choose();
   if (HasSeveralServices(group)) KeepNodesWithTasks(store, group, task.id, &nodes);

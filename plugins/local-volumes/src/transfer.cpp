@@ -1,7 +1,6 @@
 #include "transfer.h"
 
 #include <chrono>
-#include <utility>
 
 namespace swarm::local_volumes {
 namespace {
@@ -15,99 +14,89 @@ constexpr std::size_t kMaxRequestData = std::size_t{255} * 1024;
 
 }  // namespace
 
-Transfer::Transfer(ComponentContext& context, Ends ends, api::VolumeTransfer& progress,
-                   Function<void(Status)> done)
-    : context_(context), ends_(std::move(ends)), progress_(progress), done_(std::move(done)) {}
-
-void Transfer::Start() {
-  WatchProgress();
-  if (ends_.target) ReadTarget();
-  ReadSource();
+Async<Status> Transfer::Run() {
+  // The first of the three to end decides the outcome.
+  const Future<Status> ended;
+  AsyncSlot watchdog(scope_), target(scope_), source(scope_);
+  watchdog.Run(WatchProgress(), ended.Callback());
+  if (ends_.target) target.Run(ReadTarget(), ended.Callback());
+  source.Run(ends_.source ? ReadSource() : ReadClient(), ended.Callback());
+  co_return co_await ended;
 }
 
-void Transfer::WatchProgress() {
-  idle_timer_ =
-      context_.loop().After(kIdleTimeout, OnLoop([this, before = progress_.copied_bytes()] {
-                              if (complete_ || progress_.copied_bytes() != before)
-                                return WatchProgress();
-                              End({Code::kAborted, "no data was transferred for ten minutes"});
-                            }));
-}
-
-void Transfer::ReadSource() {
-  if (ends_.source) {
-    return ends_.source->Read(OnLoop([this](const StreamRead& read) { OnSourceRead(read); }));
+Async<Status> Transfer::WatchProgress() {
+  while (true) {
+    const auto before = progress_.copied_bytes();
+    (void)co_await Pause(scope_, kIdleTimeout);
+    if (!complete_ && progress_.copied_bytes() == before)
+      co_return {Code::kAborted, "no data was transferred for ten minutes"};
   }
-  ends_.client->Read(OnLoop([this](const std::optional<Payload>& read) { OnClientRead(read); }));
 }
 
-void Transfer::OnSourceRead(const StreamRead& read) {
-  const auto response = ResponseIn(read);
-  if (!response.ok()) return End(response.status());
-  if (!*response) {
-    if (!source_checksum_) return End({Code::kDataLoss, "the node's archive is incomplete"});
-    return ends_.target ? Forward("", true) : End(Status::Ok());
+Async<Status> Transfer::ReadSource() {
+  while (true) {
+    SWARM_CO_ASSIGN_OR_RETURN(const auto response, co_await ReadNext(ends_.source));
+    if (!response) break;
+    if (response->end_of_output()) source_checksum_ = response->volume().checksum();
+    if (!response->data().empty()) co_await Forward(response->data(), false);
   }
-  if ((*response)->end_of_output()) source_checksum_ = (*response)->volume().checksum();
-  if ((*response)->data().empty()) return ReadSource();
-  Forward((*response)->data(), false);
+  if (!source_checksum_) co_return {Code::kDataLoss, "the node's archive is incomplete"};
+  if (ends_.target) co_await Forward("", true);
+  co_return Status::Ok();
 }
 
-void Transfer::OnClientRead(const std::optional<Payload>& read) {
-  if (!read) return End({Code::kCancelled, "the client did not send the whole archive"});
-  const auto request = read->As<api::ImportLocalVolumeRequest>();
-  if (!request.ok()) return End(request.status());
-  Forward((*request)->data(), (*request)->end_of_input());
+Async<Status> Transfer::ReadClient() {
+  while (true) {
+    SWARM_CO_ASSIGN_OR_RETURN(const auto request,
+                              co_await ReadNext<api::ImportLocalVolumeRequest>(*ends_.client));
+    if (!request) co_return {Code::kCancelled, "the client did not send the whole archive"};
+    co_await Forward(request->data(), request->end_of_input());
+  }
 }
 
-void Transfer::Forward(const std::string& data, bool last) {
+Async<Status> Transfer::ReadTarget() {
+  std::optional<std::uint32_t> checksum;
+  while (true) {
+    const auto response = co_await ReadNext(ends_.target);
+    target_is_full_ = response.status().code() == Code::kResourceExhausted;
+    SWARM_CO_RETURN_IF_ERROR(response.status());
+    if (!*response) break;
+    if ((*response)->end_of_output()) checksum = (*response)->volume().checksum();
+  }
+  if (complete_ && checksum && (!ends_.source || source_checksum_ == checksum))
+    co_return Status::Ok();
+  co_return {Code::kDataLoss, "the archive that arrived differs from the one that was sent"};
+}
+
+Future<bool> Transfer::Forward(const std::string& data, bool last) {
   progress_.set_copied_bytes(progress_.copied_bytes() + data.size());
   complete_ = last;
-  // A failed send needs no handling here: the target's error or the client's cancellation ends the
-  // transfer.
-  auto go_on = OnLoop([this](bool sent) {
-    if (sent && !complete_) ReadSource();
+  Future<bool> wants_more;
+  // Bind makes a fast transfer give way to the loop's other callbacks.
+  auto on_sent = context_.Bind([last, resume = wants_more.Callback()](bool sent) {
+    if (sent && !last) resume(true);
   });
   if (!ends_.target) {
     api::VolumeTransfer part = progress_;
     part.set_data(data);
-    return ends_.client->Send(Payload::Of(std::move(part)), std::move(go_on));
+    ends_.client->Send(Payload::Of(std::move(part)), std::move(on_sent));
+    return wants_more;
   }
-  if (ends_.source && !reporting_ && context_.SteadyNow() >= next_report_) {
-    reporting_ = true;
+  if (ends_.source && (!report_ || report_->ready()) && context_.SteadyNow() >= next_report_) {
     next_report_ = context_.SteadyNow() + kReportInterval;
-    ends_.client->Send(Payload::Of(progress_), OnLoop([this](bool) { reporting_ = false; }));
+    report_.emplace(SendNext(*ends_.client, progress_));
   }
   const auto request = [&data](std::size_t from, bool ends) {
     api::TaskStreamRequest out;
     out.set_data(data.substr(from, kMaxRequestData));
     out.set_end_of_input(ends);
-    return Payload::Of(std::move(out));
+    return out;
   };
   std::size_t at = 0;
-  for (; data.size() - at > kMaxRequestData; at += kMaxRequestData) {
-    ends_.target->Send(request(at, false), [](bool) {});
-  }
-  ends_.target->Send(request(at, last), std::move(go_on));
-}
-
-void Transfer::ReadTarget() {
-  ends_.target->Read(OnLoop([this](const StreamRead& read) {
-    const auto response = ResponseIn(read);
-    target_is_full_ = response.status().code() == Code::kResourceExhausted;
-    if (!response.ok()) return End(response.status());
-    if (*response) {
-      if ((*response)->end_of_output()) target_checksum_ = (*response)->volume().checksum();
-      return ReadTarget();
-    }
-    const bool same = !ends_.source || source_checksum_ == target_checksum_;
-    if (complete_ && target_checksum_ && same) return End(Status::Ok());
-    End({Code::kDataLoss, "the archive that arrived differs from the one that was sent"});
-  }));
-}
-
-void Transfer::End(const Status& status) {
-  if (done_) std::exchange(done_, nullptr)(status);
+  for (; data.size() - at > kMaxRequestData; at += kMaxRequestData)
+    ends_.target.Send(request(at, false));
+  ends_.target.Send(request(at, last), std::move(on_sent));
+  return wants_more;
 }
 
 }  // namespace swarm::local_volumes

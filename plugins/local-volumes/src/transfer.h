@@ -4,52 +4,46 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "node_calls.h"
 
 namespace swarm::local_volumes {
 
 // Destroying a Transfer aborts the calls to the nodes.
-class Transfer : public std::enable_shared_from_this<Transfer> {
+class Transfer {
  public:
   struct Ends {
-    std::shared_ptr<ClientStream> source;  // an EXPORT call; null if the client sends the archive
-    std::shared_ptr<ClientStream> target;  // an IMPORT call; null if the client gets the archive
+    NodeStream source;  // an EXPORT call; null if the client sends the archive
+    NodeStream target;  // an IMPORT call; null if the client gets the archive
     ServerStreamPtr client;
   };
-  // The transfer updates `progress`, which must outlive it. `done` may destroy the transfer.
-  Transfer(ComponentContext& context, Ends ends, api::VolumeTransfer& progress,
-           Function<void(Status)> done);
-  void Start();
+  // The transfer updates `progress`, which must outlive it.
+  Transfer(ComponentContext& context, AsyncScope& scope, Ends ends, api::VolumeTransfer& progress)
+      : context_(context), scope_(scope), ends_(std::move(ends)), progress_(progress) {}
+  Async<Status> Run();
   bool target_is_full() const { return target_is_full_; }
 
  private:
-  template <class Fn>
-  auto OnLoop(Fn fn) {
-    return context_.Bind(Bind(weak_from_this(), std::move(fn)));
-  }
-  void WatchProgress();
-  void ReadSource();
-  void OnSourceRead(const StreamRead& read);
-  void OnClientRead(const std::optional<Payload>& read);
-  void Forward(const std::string& data, bool last);
-  void ReadTarget();
-  void End(const Status& status);
+  Async<Status> WatchProgress();
+  Async<Status> ReadSource();
+  Async<Status> ReadClient();
+  Async<Status> ReadTarget();
+  // The future is ready once the receiver wants more. After the last part or a failed send, that is
+  // never: the target's answer or the client's cancellation ends the transfer.
+  Future<bool> Forward(const std::string& data, bool last);
 
   ComponentContext& context_;
+  AsyncScope& scope_;
   const Ends ends_;
   api::VolumeTransfer& progress_;
-  Function<void(Status)> done_;
-  std::unique_ptr<Timer> idle_timer_;
   SteadyTime next_report_;
-  bool reporting_ = false;
+  std::optional<Future<bool>> report_;  // the last report to the client
   bool target_is_full_ = false;
   bool complete_ = false;  // the source has sent everything
   std::optional<std::uint32_t> source_checksum_;
-  std::optional<std::uint32_t> target_checksum_;
 };
 
 }  // namespace swarm::local_volumes

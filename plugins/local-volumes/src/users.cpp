@@ -1,117 +1,99 @@
 #include "users.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
-#include "automation/labels.h"
 #include "automation/successor.h"
 #include "constraint/constraint.h"
-#include "jobs/one_off.h"
-#include "kit/caller.h"
-#include "project/labels.h"
+#include "model/option_check.h"
 #include "service/releases.h"
-#include "service_data/labels.h"
 #include "slots/handover.h"
 #include "template/expand.h"
 #include "text/utf8.h"
-#include "volumes/task_mounts.h"
-#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 namespace {
 
 constexpr std::size_t kMaxSourceBytes = 1024;
 
-bool Has(const std::string& text, std::string_view part) { return text.contains(part); }
+using Sources = std::vector<std::string>;
 
-bool IsVolumeMount(const pb::Mount& mount) {
-  if (mount.source().empty() || mount.source().size() > kMaxSourceBytes) return false;
-  if (mount.type() == pb::Mount::VOLUME) return true;
-  return mount.type() == pb::Mount::BIND &&
-         volumes::MayHoldData(volumes::CleanPath(mount.source()));
+bool IsVolumeMount(const model::Mount& mount) {
+  return (mount.Is(model::Mount::Kind::kVolume) || mount.Is(model::Mount::Kind::kFolder)) &&
+         mount.spec().source().size() <= kMaxSourceBytes && mount.HoldsData();
 }
 
-// Expands the templates as the node will. Fails if the node will reject the task.
-Status ExpandSources(const Task& task, const pb::Node* node, pb::ContainerSpec* sources) {
+// Expands the templates as the node will. Returns no sources if the node will reject the task.
+Sources ExpandSources(const Task& task, const pb::Node* node, const Sources& sources) {
   pb::Task message;
   message.set_id(task.id);
   message.set_service_id(task.service_id);
   message.set_slot(task.slot);
   *message.mutable_service_annotations() = *task.service_annotations;
   if (node) message.set_node_id(node->id());
-  return templates::ExpandContainer(
-      templates::ContextOf(message, node ? &node->description() : nullptr), sources);
+  pb::ContainerSpec container;
+  for (const std::string& source : sources) container.add_mounts()->set_source(source);
+  const auto context = templates::ContextOf(message, node ? &node->description() : nullptr);
+  if (!templates::ExpandContainer(context, &container).ok()) return {};
+  Sources out;
+  for (const model::Mount& mount : model::MountsOf(container)) out.push_back(mount.spec().source());
+  return out;
 }
 
-bool ExpandForExample(const ServicePtr& service, std::uint64_t number, pb::ContainerSpec* sources) {
+Sources ExpandForExample(const ServicePtr& service, std::uint64_t number,
+                         const std::string& source) {
   pb::Node node;
   node.set_id(std::to_string(number));
   node.mutable_description()->set_hostname(node.id());
-  return ExpandSources(ExampleTask(service, number), &node, sources).ok();
+  return ExpandSources(ExampleTask(service, number), &node, {source});
 }
 
 std::string NameOfSource(const std::string& source, bool folder) {
   if (source.size() > kMaxSourceBytes) return "";
-  return text::Repaired(folder ? volumes::CleanPath(source) : source);
-}
-
-// Returns whether the source is in the folder of the task's Compose project. A constraint already
-// keeps the task on the node that has it.
-bool IsPathOfProject(const Task& task, const std::string& source) {
-  return std::ranges::any_of(task.service_annotations->labels(), [&source](const auto& label) {
-    return label.first.starts_with(project::kMountLabelPrefix) &&
-           label.second.ends_with(project::MountLabelValue("", source));
-  });
+  return text::Repaired(folder ? model::CleanPath(source) : source);
 }
 
 // Returns whether the task mounts something else at the path of its slot's anonymous volume.
 bool HidesSlotVolume(const Task& task, const NodeVolume& volume) {
-  const auto& mounts = task.spec->container().mounts();
-  return std::any_of(mounts.begin(), mounts.end(), [&volume](const pb::Mount& mount) {
-    return !(mount.source().empty() && volumes::IsPlainVolume(mount)) &&
-           volumes::CleanPath(mount.target()) == volume.slot().target();
+  return std::ranges::any_of(model::Of(task).Mounts(), [&volume](const model::Mount& mount) {
+    return !(mount.Is(model::Mount::Kind::kAnonymous) && mount.IsPlainVolume()) &&
+           mount.target() == volume.slot().target();
   });
 }
 
 }  // namespace
 
-std::string DeviceOf(const google::protobuf::Map<std::string, std::string>& options) {
+std::string DeviceOf(const model::DriverOptions& options) {
   const auto device = options.find("device");
   return device == options.end() ? "" : device->second;
 }
 
 std::vector<VolumeMount> EveryMountOf(const Task& task, const pb::Node* node) {
-  std::vector<VolumeMount> written;
-  pb::ContainerSpec sources;
-  bool has_templates = false;
-  for (const pb::Mount& mount : task.spec->container().mounts()) {
-    const std::string& source = mount.source();
-    const bool templated = Has(source, "{{");
-    if (!IsVolumeMount(mount) || (templated && !node && Has(source, ".Node"))) continue;
-    const pb::Driver& driver = mount.volume_options().driver_config();
-    const bool per_task = templated && (Has(source, ".Task.ID") || Has(source, ".Task.Name"));
-    const bool folder = mount.type() == pb::Mount::BIND;
-    const bool binds_to_node =
-        folder ? !mount.readonly() : volumes::IsOnLocalDisk(driver.name(), driver.options());
-    const bool creates = mount.bind_options().createmountpoint();
-    const bool needs_content =
-        folder && !per_task && (mount.readonly() || creates) && !IsPathOfProject(task, source);
-    written.push_back({"", volumes::CleanPath(mount.target()), folder, !mount.readonly(),
-                       binds_to_node && !per_task, templated, folder && !creates, needs_content});
-    const pb::Mount::VolumeOptions& options = mount.volume_options();
-    VolumeMount& added = written.back();
-    added.external = !folder && !options.labels().contains(access::kStackLabel);
-    added.device = DeviceOf(driver.options());
-    added.subpath = volumes::CleanPath(options.subpath()).substr(1);
-    sources.add_mounts()->set_source(source);
-    has_templates = has_templates || templated;
+  const model::Workload workload = model::Of(task);
+  std::vector<VolumeMount> out;
+  Sources sources;
+  for (const model::Mount& mount : workload.Mounts()) {
+    const std::string& source = mount.spec().source();
+    const auto depends_on = [&](const char* field) {
+      return mount.templated() && source.contains(field);
+    };
+    if (!IsVolumeMount(mount) || (!node && depends_on(".Node"))) continue;
+    sources.push_back(source);
+    VolumeMount& added = out.emplace_back(VolumeMount{mount, ""});
+    if (depends_on(".Task.ID") || depends_on(".Task.Name")) continue;  // no later task has its data
+    added.binds_to_node = mount.HoldsDataOnNode() && (mount.writable() || !added.is_folder());
+    // A constraint already keeps the task on the node that has the paths of its project.
+    added.needs_content = added.is_folder() && !(mount.writable() && added.must_exist()) &&
+                          !workload.IsPathOfProject(mount);
   }
-  if (has_templates && !ExpandSources(task, node, &sources).ok()) return {};
-  int index = 0;
-  for (VolumeMount& next : written)
-    next.name = NameOfSource(sources.mounts(index++).source(), next.folder);
-  std::erase_if(written, [](const VolumeMount& mount) { return mount.name.empty(); });
-  return written;
+  if (std::ranges::any_of(out, &VolumeMount::templated))
+    sources = ExpandSources(task, node, sources);
+  for (std::size_t i = 0; i < sources.size(); ++i)
+    out[i].name = NameOfSource(sources[i], out[i].is_folder());
+  std::erase_if(out, [](const VolumeMount& mount) { return mount.name.empty(); });
+  return out;
 }
 
 std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node) {
@@ -121,7 +103,7 @@ std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node) {
     const auto [same, is_new] = places.emplace(next.name, out.size());
     if (is_new) {
       out.push_back(std::move(next));
-    } else if (next.writable && !out[same->second].writable) {
+    } else if (next.writable() && !out[same->second].writable()) {
       out[same->second] = std::move(next);
     }
   }
@@ -133,12 +115,11 @@ std::vector<VolumeMount> MountsOf(const ServicePtr& service) {
 }
 
 bool HasVolumeMounts(const pb::TaskSpec& spec) {
-  const auto& mounts = spec.container().mounts();
-  return std::any_of(mounts.begin(), mounts.end(), &IsVolumeMount);
+  return std::ranges::any_of(model::MountsOf(spec.container()), &IsVolumeMount);
 }
 
 bool IsShare(const Copy& copy) {
-  return !volumes::IsOnLocalDisk(copy.volume().driver(), copy.volume().options());
+  return !model::IsOnLocalDisk(copy.volume().driver(), copy.volume().options());
 }
 
 bool WouldUse(const Reader& store, const Task& task, const Copy& copy) {
@@ -164,44 +145,24 @@ Task ExampleTask(const ServicePtr& service, std::uint64_t slot) {
 }
 
 Status CheckLabels(const pb::ServiceSpec& spec) {
-  automation::Labels labels(spec, service_data::kPolicyLabel);
-  (void)labels.Choice("",
-                      {service_data::kDisposable, service_data::kExclusive, service_data::kShared});
-  (void)labels.Text("near");
-  SWARM_RETURN_IF_ERROR(labels.Finish());
-  if (!spec.task().container().labels().contains(std::string(service_data::kPolicyLabel)))
-    return {};
+  SWARM_RETURN_IF_ERROR(model::OptionCheck(model::Of(spec), "local-volumes").Finish());
+  if (option::kVolumes.TextIn(spec.task().container().labels()) == nullptr) return {};
   return {Code::kInvalidArgument,
           "swarm.volumes has no effect as a label of containers\nhint: make it a label of the "
           "service: --label, or deploy.labels in a Compose file; in an update, --label-add"};
 }
 
 Status CheckMountCount(const pb::ServiceSpec& spec) {
-  const auto count = std::ranges::count_if(spec.task().container().mounts(), [](const auto& mount) {
-    return IsVolumeMount(mount) && (mount.type() == pb::Mount::VOLUME || !mount.readonly());
+  const model::Service service = model::Of(spec);
+  const auto count = std::ranges::count_if(service.Mounts(), [](const model::Mount& mount) {
+    return IsVolumeMount(mount) && (mount.Is(model::Mount::Kind::kVolume) || mount.writable());
   });
-  if (count <= kMaxMounts || service_data::IsDisposable(spec)) return Status::Ok();
+  if (count <= kMaxMounts || service.IsDisposable()) return Status::Ok();
   return {Code::kInvalidArgument,
-          "service " + spec.annotations().name() + " mounts more than " +
-              std::to_string(kMaxMounts) +
-              " volumes and writable folders, which is the limit for a service whose tasks stay "
-              "with their data"
-              "\nhint: mount a common parent folder, or add the label swarm.volumes=disposable"};
-}
-
-std::string LabelOf(const pb::Annotations& annotations, std::string_view key) {
-  const auto found = annotations.labels().find(std::string(key));
-  return found == annotations.labels().end() ? "" : found->second;
-}
-
-bool IsDisposable(const pb::Service& service) { return service_data::IsDisposable(service.spec()); }
-
-bool IsExclusive(const pb::Service& service) {
-  return service_data::HasPolicy(service.spec().annotations(), service_data::kExclusive);
-}
-
-std::string StackOf(const pb::Service& service) {
-  return LabelOf(service.spec().annotations(), access::kStackLabel);
+          fmt::format("service {} mounts more than {} volumes and writable folders, which is the "
+                      "limit for a service whose tasks stay with their data\nhint: mount a common "
+                      "parent folder, or add the label swarm.volumes=disposable",
+                      service.name(), kMaxMounts)};
 }
 
 ServicePtr ServiceWith(const pb::ServiceSpec& spec, const std::string& id) {
@@ -214,20 +175,10 @@ ServicePtr ServiceWith(const pb::ServiceSpec& spec, const std::string& id) {
 std::vector<ServicePtr> ServicesOfStack(const Reader& store, const std::string& stack) {
   auto services = store.Find<pb::Service>(By::NamePrefix(stack + "_")).value();
   std::erase_if(services, [&stack](const ServicePtr& service) {
-    return StackOf(*service) != stack || jobs::IsOneOff(service->spec());
+    return model::StackOf(*service) != stack || model::Of(*service).IsOneOff();
   });
   return services;
 }
-
-bool IsGlobal(const pb::Service& service) {
-  return service.spec().has_global() || service.spec().has_global_job();
-}
-
-bool IsJob(const pb::Service& service) {
-  return service.spec().has_replicated_job() || service.spec().has_global_job();
-}
-
-bool IsPerNode(const pb::Service& service) { return volumes::IsPerNode(service.spec()); }
 
 bool Allows(const pb::TaskSpec& spec, const pb::Node& node) {
   const auto constraints = constraint::Parse(spec.placement().constraints());
@@ -266,9 +217,9 @@ NodeUsers::NodeUsers(const Reader& store, const std::string& node_id) {
     by_slot_[{task->service_id, task->slot}].push_back(task);
     for (const auto& mount : MountsOf(*task, node.get())) {
       by_name_[mount.name].push_back(task);
-      if (service_data::HasPolicy(*task->service_annotations, service_data::kDisposable)) continue;
-      if (mount.folder && mount.binds_to_node) folders_.insert(mount.name);
-      if (mount.needs_content && task->slot != 0) read_paths_[mount.name] |= !mount.must_exist;
+      if (model::Of(*task).IsDisposable()) continue;
+      if (mount.is_folder() && mount.binds_to_node) folders_.insert(mount.name);
+      if (mount.needs_content && task->slot != 0) read_paths_[mount.name] |= !mount.must_exist();
     }
   }
 }
@@ -319,7 +270,7 @@ ServiceUsers ServiceUsers::OfKeptVersions(const Reader& store) {
   std::vector<ServicePtr> versions;
   const auto add = [&](const pb::ServiceSpec& spec) {
     const ServicePtr stored = FindService(store, spec.annotations().name());
-    if (!service_data::IsDisposable(spec))
+    if (!model::Of(spec).IsDisposable())
       versions.push_back(ServiceWith(spec, stored ? stored->id() : ""));
   };
   services::ForEachKeptSpec(store, add);
@@ -334,20 +285,19 @@ ServiceUsers::ServiceUsers(const Reader& store, const std::vector<ServicePtr>& s
     : store_(store) {
   for (const ServicePtr& service : services) {
     by_name_.emplace(ServiceName(*service), service);
-    for (const pb::Mount& mount : service->spec().task().container().mounts()) {
+    for (const model::Mount& mount : model::Of(*service).Mounts()) {
       if (!IsVolumeMount(mount)) continue;
-      const std::string name = NameOfSource(mount.source(), mount.type() == pb::Mount::BIND);
-      if (!Has(name, "{{")) {
-        by_volume_[name][service->spec().annotations().name()] = service;
+      const std::string name = text::Repaired(mount.source());
+      if (!mount.templated()) {
+        by_volume_[name][ServiceName(*service)] = service;
         continue;
       }
       // The common prefix and suffix of two slots' names are the template's fixed parts.
-      pb::ContainerSpec one;
-      one.add_mounts()->set_source(name);
-      pb::ContainerSpec other = one;
-      if (!ExpandForExample(service, 1, &one) || !ExpandForExample(service, 2, &other)) continue;
-      const std::string& a = one.mounts(0).source();
-      const std::string& b = other.mounts(0).source();
+      const Sources one = ExpandForExample(service, 1, name);
+      const Sources other = ExpandForExample(service, 2, name);
+      if (one.empty() || other.empty()) continue;
+      const std::string& a = one.front();
+      const std::string& b = other.front();
       const auto front = std::mismatch(a.begin(), a.end(), b.begin(), b.end()).first;
       const auto back = std::mismatch(a.rbegin(), a.rend(), b.rbegin(), b.rend()).first;
       templates_.emplace_back(std::string(a.begin(), front), std::string(back.base(), a.end()),
@@ -397,12 +347,12 @@ Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now, pb::
     SWARM_RETURN_IF_ERROR(tx.UpdateTask(std::move(stopped)));
     const ServicePtr service = tx.Get<pb::Service>(task->service_id);
     // The orchestrator repeats the task of a job that was interrupted.
-    if (!service || IsJob(*service)) continue;
+    if (!service || model::Of(*service).IsJob()) continue;
     // A slot needs only one new task.
     if (task->desired_state == pb::READY && slots::PredecessorOf(*task, tx)) continue;
     auto next = automation::SuccessorOf(*task, DerivedId(task->id), now);
     automation::KeepHostname(*task, next.get());
-    if (IsGlobal(*service)) next->node_id = task->node_id;
+    if (model::Of(*service).IsGlobal()) next->node_id = task->node_id;
     SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(next)));
   }
   return Status::Ok();

@@ -11,30 +11,33 @@
 #include <vector>
 
 #include "copies.h"
+#include "model/service.h"
 
 namespace swarm::local_volumes {
 
 // A service with more volumes and writable folders is refused.
 inline constexpr int kMaxMounts = 256;
 
-struct VolumeMount {
-  std::string name;
-  std::string target;
-  bool folder = false;  // a bind mount; only its node knows whether the source is a file instead
-  bool writable = false;
+// A named volume or a folder, as one task mounts it. Borrows the task's specification.
+struct VolumeMount : model::Mount {
+  bool is_folder() const { return Is(Kind::kFolder); }  // only its node knows if it is a file
+  // Whether a node that lacks the source path rejects the task.
+  bool must_exist() const { return is_folder() && !spec().bind_options().createmountpoint(); }
+  // Whether it is a volume that the Compose file does not declare.
+  bool external() const { return !is_folder() && declaring_stack() == nullptr; }
+  std::string subpath() const {
+    return model::CleanPath(spec().volume_options().subpath()).substr(1);
+  }
+
+  std::string name;            // the source, with its template expanded
   bool binds_to_node = false;  // the slot must run on the one node that has this data
-  bool templated = false;
-  bool must_exist = false;  // a node that lacks the source path rejects the task
   // Set for a read-only folder, or a path that may be a single file. If the path once had content,
   // the task must not start with an empty folder there.
   bool needs_content = false;
-  bool external = false;  // a named volume that the Compose file does not declare
-  std::string device{};   // where the volume's files are stored; see DeviceOf
-  std::string subpath{};  // normalized, or empty
 };
 
 // Returns the option that says where a volume's files are stored, or "" if there is none.
-std::string DeviceOf(const google::protobuf::Map<std::string, std::string>& options);
+std::string DeviceOf(const model::DriverOptions& options);
 // Returns the task's named volumes and folders. Without `node`, names that depend on the node are
 // left out.
 std::vector<VolumeMount> EveryMountOf(const Task& task, const pb::Node* node);
@@ -52,17 +55,12 @@ bool WouldUse(const Task& task, const std::vector<VolumeMount>& mounts, const Co
 // Returns a task like those that the service would have in this slot.
 Task ExampleTask(const ServicePtr& service, std::uint64_t slot);
 
-// Validates the labels swarm.volumes and swarm.volumes.near.
+// Validates the plugin's labels.
 Status CheckLabels(const pb::ServiceSpec& spec);
 Status CheckMountCount(const pb::ServiceSpec& spec);
-// Returns "" if the label is absent.
-std::string LabelOf(const pb::Annotations& annotations, std::string_view key);
-bool IsDisposable(const pb::Service& service);
-bool IsExclusive(const pb::Service& service);
 inline const std::string& ServiceName(const pb::Service& service) {
   return service.spec().annotations().name();
 }
-std::string StackOf(const pb::Service& service);
 // Wraps a specification in a service object that is not stored.
 ServicePtr ServiceWith(const pb::ServiceSpec& spec, const std::string& id);
 // Returns the stack's services whose names begin with the stack's name, except the jobs of
@@ -71,10 +69,6 @@ std::vector<ServicePtr> ServicesOfStack(const Reader& store, const std::string& 
 inline bool HasTasks(const pb::ServiceSpec& spec) {
   return !spec.has_replicated() || spec.replicated().replicas() > 0;
 }
-bool IsGlobal(const pb::Service& service);
-bool IsJob(const pb::Service& service);
-// Returns whether the service asks to be spread over nodes, so that each node has its own data.
-bool IsPerNode(const pb::Service& service);
 // Returns whether the node meets the placement constraints in `spec`.
 bool Allows(const pb::TaskSpec& spec, const pb::Node& node);
 ServicePtr FindService(const Reader& store, const std::string& name);

@@ -10,11 +10,11 @@ namespace swarm::local_volumes {
 bool VolumeCatalog::HasDataOnNodes(const std::string& service, const Reader& store) const noexcept {
   // The orchestrator asks for each new task, so this search parses no record.
   bool found = false;
-  (void)store.FindMessages(Table::kResource, By::Custom(volumes::kCopyUserIndex, service),
-                           [&found](const MessagePtr&) {
-                             found = true;
-                             return false;
-                           });
+  (void)store.ForEach<pb::Resource>(By::Custom(volumes::kCopyUserIndex, service),
+                                    [&found](const pb::Resource&) {
+                                      found = true;
+                                      return false;
+                                    });
   return found;
 }
 

@@ -6,6 +6,7 @@
 #include "access/volume_owner.h"
 #include "backup/records.h"
 #include "claims.h"
+#include "model/service.h"
 #include "plans.h"
 #include "reports.h"
 #include "users.h"
@@ -19,8 +20,7 @@ constexpr int kMaxWarnings = 10;
 
 void AddWarnings(const Reader& store, const NodeReports& reports, const std::string& only_node,
                  api::ListLocalVolumesResponse* out) {
-  (void)store.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)store.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     if (!MatchesNodeFilter(node, only_node)) return true;
     if (node.status().state() != pb::NodeStatus::READY) return true;
     const auto report = reports.find(node.id());
@@ -70,7 +70,8 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
     copy.set_immovable(WhyImmovable(store, copy));
     for (const auto& [name, service] : services.Of(copy)) {
       if (copy.services_size() < kMaxListedUsers) copy.add_services(name);
-      if (IsDisposable(*service) && FindClaim(copy, name)) ClaimOf(*service, &copy).clear_slots();
+      if (model::Of(*service).IsDisposable() && FindClaim(copy, name))
+        ClaimOf(*service, &copy).clear_slots();
     }
     copy.set_kept_for_rollback((IsCurrent(copy) || copy.has_expires_at()) &&
                                !kept.Of(copy).empty());

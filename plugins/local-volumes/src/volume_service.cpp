@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <set>
 #include <utility>
 
 #include "claims.h"
 #include "data_plan.h"
+#include "model/service.h"
 #include "project_folders.h"
 #include "project_node.h"
 #include "reports.h"
@@ -16,6 +18,7 @@
 #include "swarm/admission.h"
 #include "swarm/batch.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/local_volumes.calls.h"
 #include "users.h"
 
 namespace swarm::local_volumes {
@@ -31,6 +34,7 @@ VolumeService::VolumeService(ComponentContext& context, InstanceContext& host,
       ties_(ties),
       resolver_(context, calls_, inventory_, ties),
       author_(host, "local-volumes"),
+      operations_(context.shared_loop(), context.logger()),
       unlocker_(context, {.name = "volume-locks"},
                 [this](const std::string&, auto done) { UnlockInherited(std::move(done)); }),
       predecessors_(context, {.name = "volume-writers"},
@@ -39,26 +43,36 @@ VolumeService::VolumeService(ComponentContext& context, InstanceContext& host,
                           [id](Transaction& tx) { return EndAwaitedPredecessor(tx, id); },
                           std::move(done));
                     }),
-      methods_(context, host.router(), "swarmd.v1.LocalVolumes") {}
+      methods_(context, host.router()) {}
 
 VolumeService::~VolumeService() { background_->Stop(); }
 
 template <class Request>
-void VolumeService::ServeUnary(const std::string& method, void (Operation::*run)(const Request&)) {
-  const auto serve = [this, run](const CallContextPtr&,
-                                 const std::shared_ptr<const Request>& request, UnaryReply reply) {
-    (NewOperation(nullptr, std::move(reply)).*run)(*request);
-  };
-  methods_.Add(method, MakeUnaryHandler<Request>(context_.Bind(serve)));
+Async<Status> VolumeService::Operate(Steps<Request> steps, std::shared_ptr<const Request> request,
+                                     ServerStreamPtr client, UnaryReply reply) {
+  Operation operation(context_, operations_, calls_, std::move(client), std::move(reply));
+  const Plan plan = co_await operation.Run(std::bind_front(steps, &operation, std::cref(*request)));
+  if (!plan.sources.empty()) inventory_.Invalidate(plan.sources.front().node_id());
+  for (const Copy& target : plan.targets) inventory_.Invalidate(target.node_id());
+  co_return Status::Ok();
 }
 
-template <class Request>
-void VolumeService::ServeStream(const std::string& method, void (Operation::*run)(const Request&)) {
-  const auto serve = [this, run](ServerStreamPtr client,
-                                 const std::shared_ptr<const Request>& request) {
-    (NewOperation(std::move(client), nullptr).*run)(*request);
+template <class Request, class Response, MethodKind kKind>
+void VolumeService::Serve(RpcMethod<Request, Response, kKind> method, Steps<Request> steps) {
+  const auto unary = [this, steps](const CallContextPtr&, auto request, UnaryReply reply) {
+    operations_.Spawn(Operate(steps, std::move(request), nullptr, std::move(reply)));
   };
-  methods_.Add(method, MakeServerStreamHandler<Request>(context_.Bind(serve)));
+  const auto stream = [this, steps](ServerStreamPtr client, auto request) {
+    operations_.Spawn(Operate(steps, std::move(request), std::move(client), nullptr));
+  };
+  if constexpr (StreamsRequests(kKind)) {
+    // The operation reads the requests after the first.
+    methods_.Add(method, MakeServerStreamHandler<Request>(context_.Bind(stream)));
+  } else if constexpr (kKind == MethodKind::kUnary) {
+    methods_.Add(method, context_.Bind(unary));
+  } else {
+    methods_.Add(method, context_.Bind(stream));
+  }
 }
 
 void VolumeService::Begin(const ViewPtr& view) {
@@ -67,31 +81,27 @@ void VolumeService::Begin(const ViewPtr& view) {
   inventory_.Begin(*view);
   const auto create = [this](const CallContextPtr& call, const auto& request, UnaryReply reply) {
     if (const Status refused = Admit(*call, *request); !refused.ok()) return reply(refused);
-    NewOperation(nullptr, std::move(reply)).Create(*request);
+    operations_.Spawn(Operate(&Operation::Create, request, nullptr, std::move(reply)));
   };
-  methods_.Add("CreateLocalVolume",
-               MakeUnaryHandler<api::CreateLocalVolumeRequest>(context_.Bind(create)));
-  ServeUnary("RemoveLocalVolume", &Operation::Remove);
-  ServeUnary("ForgetLocalVolume", &Operation::Forget);
-  ServeStream("ExportLocalVolume", &Operation::Export);
-  ServeStream("ImportLocalVolume", &Operation::Import);
-  ServeStream("RestoreLocalVolumes", &Operation::Restore);
-  ServeStream("MoveLocalVolume", &Operation::Move);
-  ServeStream("CopyLocalVolume", &Operation::CopyFiles);
+  using Methods = api::LocalVolumes;
+  methods_.Add(Methods::kCreateLocalVolume, context_.Bind(create));
+  Serve(Methods::kRemoveLocalVolume, &Operation::Remove);
+  Serve(Methods::kForgetLocalVolume, &Operation::Forget);
+  Serve(Methods::kExportLocalVolume, &Operation::Export);
+  Serve(Methods::kImportLocalVolume, &Operation::Import);
+  Serve(Methods::kRestoreLocalVolumes, &Operation::Restore);
+  Serve(Methods::kMoveLocalVolume, &Operation::Move);
+  Serve(Methods::kCopyLocalVolume, &Operation::CopyFiles);
   const auto plan = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
     PlanData(request, std::move(reply));
   };
-  methods_.Add("GetDataPlan", MakeUnaryHandler<api::DataPlanRequest>(context_.Bind(plan)));
-  const auto list = [this](ServerStreamPtr client, auto request) {
-    List(std::move(client), std::move(request));
-  };
-  methods_.Add("ListLocalVolumes",
-               MakeServerStreamHandler<api::ListLocalVolumesRequest>(context_.Bind(list)));
+  methods_.Add(Methods::kGetDataPlan, context_.Bind(plan));
+  methods_.Add(Methods::kListLocalVolumes,
+               context_.Bind(std::bind_front(&VolumeService::List, this)));
   const auto notices = [this](const CallContextPtr&, auto request, UnaryReply reply) {
     Notices(std::move(request), std::move(reply));
   };
-  methods_.Add("ListVolumeNotices",
-               MakeUnaryHandler<api::ListVolumeNoticesRequest>(context_.Bind(notices)));
+  methods_.Add(Methods::kListVolumeNotices, context_.Bind(notices));
 }
 
 void VolumeService::OnCommit(const Commit& commit) {
@@ -103,13 +113,13 @@ void VolumeService::OnCommit(const Commit& commit) {
       EndPredecessorOf(*event.task);
       if (event.old_task && !IsWanted(*event.task)) ReturnClaimsOf(*event.old_task);
     } else if (event.table == Table::kService) {
-      const auto& service = static_cast<const pb::Service&>(*event.object);
+      const auto& service = *event.As<pb::Service>();
       event.change == Change::kRemove ? ties_.DropPlannedService(ServiceName(service))
                                       : FollowFolders(service);
       project_has_shrunk |=
-          event.change == Change::kRemove && TieKeyOf(service) == StackOf(service);
+          event.change == Change::kRemove && TieKeyOf(service) == model::StackOf(service);
     } else if (event.table == Table::kResource && event.change == Change::kRemove) {
-      const auto copy = CopyIn(static_cast<const pb::Resource&>(*event.object));
+      const auto copy = CopyIn(*event.As<pb::Resource>());
       folder_is_gone = folder_is_gone || (copy && IsFolder(*copy));
     }
   }
@@ -168,14 +178,12 @@ void VolumeService::FollowFolders(const pb::Service& service) {
 // so these writes precede their writes.
 void VolumeService::TakeOver(const View& view) {
   std::vector<std::string> tasks;
-  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
-    if (!HasVolumeMounts(service.spec().task())) return true;
+  (void)view.ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
+    if (!HasVolumeMounts(service.spec().task())) return;
     FollowFolders(service);
     for (const TaskPtr& task : TasksOf(view, By::Service(service.id()))) {
       if (IsOnNode(*task)) tasks.push_back(task->id);
     }
-    return true;
   });
   const auto done = [this](const Status& status) {
     if (status.ok()) return;
@@ -214,18 +222,6 @@ Status VolumeService::Admit(const CallContext& call,
       SWARM_RETURN_IF_ERROR(admission.Check({spec, nullptr, &call}));
   }
   return Status::Ok();
-}
-
-Operation& VolumeService::NewOperation(ServerStreamPtr client, UnaryReply reply) {
-  const auto done = [this, id = ++next_id_](const Plan& plan) {
-    if (!plan.sources.empty()) inventory_.Invalidate(plan.sources.front().node_id());
-    for (const Copy& target : plan.targets) inventory_.Invalidate(target.node_id());
-    operations_.erase(id);
-  };
-  auto& operation = operations_[next_id_];
-  operation =
-      std::make_shared<Operation>(context_, calls_, std::move(client), std::move(reply), done);
-  return *operation;
 }
 
 void VolumeService::List(ServerStreamPtr client,
@@ -292,8 +288,8 @@ void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& 
   constexpr std::size_t kMostNodesToSearch = 16;
   const bool is_small = now->Count(Table::kNode) <= kMostNodesToSearch;
   const auto is_sought = [&](const VolumeMount& mount) {
-    return (mount.external || (is_small && mount.binds_to_node && !mount.folder)) &&
-           !mount.templated && RankedCopies(*now, mount.name).empty();
+    return (mount.external() || (is_small && mount.binds_to_node && !mount.is_folder())) &&
+           !mount.templated() && RankedCopies(*now, mount.name).empty();
   };
   const bool has_unknown_volume = std::ranges::any_of(planned, [&](const ServicePtr& service) {
     return std::ranges::any_of(MountsOf(service), is_sought);

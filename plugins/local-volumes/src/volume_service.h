@@ -3,8 +3,6 @@
 // Threading: [loop].
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -36,11 +34,14 @@ class VolumeService final : public ComponentLogic {
   void FollowFolders(const pb::Service& service);
   void UnlockInherited(kit::Reconciler::Done done);
   template <class Request>
-  void ServeUnary(const std::string& method, void (Operation::*run)(const Request&));
+  using Steps = Async<Status> (Operation::*)(const Request&);
+  template <class Request, class Response, MethodKind kKind>
+  void Serve(RpcMethod<Request, Response, kKind> method, Steps<Request> steps);
+  // Either `client` or `reply` is null.
   template <class Request>
-  void ServeStream(const std::string& method, void (Operation::*run)(const Request&));
+  Async<Status> Operate(Steps<Request> steps, std::shared_ptr<const Request> request,
+                        ServerStreamPtr client, UnaryReply reply);
   Status Admit(const CallContext& call, const api::CreateLocalVolumeRequest& request) const;
-  Operation& NewOperation(ServerStreamPtr client, UnaryReply reply);
   void List(ServerStreamPtr client, std::shared_ptr<const api::ListLocalVolumesRequest> request);
   void Notices(std::shared_ptr<const api::ListVolumeNoticesRequest> request, UnaryReply reply);
   void PlanData(const std::shared_ptr<const api::DataPlanRequest>& request, UnaryReply reply);
@@ -53,8 +54,7 @@ class VolumeService final : public ComponentLogic {
   TieCache& ties_;
   TieResolver resolver_;
   const automation::Author author_;
-  std::map<std::uint64_t, std::shared_ptr<Operation>> operations_;
-  std::uint64_t next_id_ = 0;
+  AsyncScope operations_;
   Copies inherited_locks_;  // copies that the previous leader's operations left locked
   kit::Reconciler unlocker_;
   kit::Reconciler predecessors_;  // keyed by the ID of the waiting task

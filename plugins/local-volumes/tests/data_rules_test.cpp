@@ -1,9 +1,10 @@
 // Tests the leader's part of the three rules for data in docs/reference/volumes.md. The tests
 // supply the nodes' answers themselves.
+#include "conditions/node_status.h"
 #include "data_plan.h"
+#include "model/service.h"
 #include "placement.h"
 #include "second_writers.h"
-#include "slots/standbys.h"
 #include "swarm/times.h"
 #include "volume_world.h"
 #include "volumes/lenient_writers.h"
@@ -30,6 +31,12 @@ NodeVolume Probed(const std::string& name, const FolderProbe& probe) {
   if (name.starts_with('/')) volume.set_kind(NodeVolume::FOLDER);
   volume.set_preexisting(name.starts_with('/'));
   return volume;
+}
+
+std::string LabelOfTask(const Task& task, const std::string& key) {
+  if (!task.extras) return "";
+  const auto& labels = task.extras->annotations.labels();
+  return labels.contains(key) ? labels.at(key) : "";
 }
 
 void AsBind(pb::ServiceSpec& spec) { FirstMount(spec).set_type(pb::Mount::BIND); }
@@ -95,7 +102,7 @@ class DataRulesTest : public LocalVolumesTest {
   // each notice, which begins with the notice's kind.
   std::string PlanOf(const std::vector<pb::ServiceSpec>& specs, const std::string& removed = "") {
     api::DataPlanRequest request;
-    request.set_stack(StackOf(*ServiceWith(specs.at(0), "")));
+    request.set_stack(model::StackOf(specs.at(0)));
     for (const pb::ServiceSpec& spec : specs) *request.add_services()->mutable_spec() = spec;
     request.mutable_services(0)->mutable_image_volumes()->Assign(image_volumes_.begin(),
                                                                  image_volumes_.end());
@@ -130,8 +137,7 @@ TEST_F(DataRulesTest, AnAssignmentExpectsEveryVolumeThatTheSlotHad) {
   Report("n1", listed);
   Update("db", ForceUpdate);
   for (const std::string& name : names) {
-    EXPECT_EQ(LabelOf(world_.Wanted("db").at(0)->extras->annotations, "swarm.expects:" + name),
-              "first");
+    EXPECT_EQ(LabelOfTask(*world_.Wanted("db").at(0), "swarm.expects:" + name), "first");
   }
   EXPECT_THAT(Move("v0", "n2"), HasSubstr("more than 64 volumes"));
   names.resize(kMaxMounts + 1, "more");
@@ -230,8 +236,7 @@ TEST_F(DataRulesTest, AReaderGoesOnlyToNodesWithContent) {
   EXPECT_THAT(NextPlace("web", 1, "n2").nodes, ElementsAre("n3"));
   SetState("n1", pb::NodeStatus::READY);
   EXPECT_EQ(Place("web"), "n1");
-  EXPECT_EQ(LabelOf(world_.Wanted("web").at(0)->extras->annotations, "swarm.expects:/site"),
-            "first");
+  EXPECT_EQ(LabelOfTask(*world_.Wanted("web").at(0), "swarm.expects:/site"), "first");
   // A new constraint does not lead to an empty folder either.
   Update("web", Constrain("node.id==n2"));
   EXPECT_THAT(NextPlace("web").reason, HasSubstr("waiting for folder /site on node n1"));
@@ -393,7 +398,7 @@ TEST_F(DataRulesTest, EveryWriterIsStrictUnlessTheMigrationHasRecordedIt) {
   Deploy(SpecInStack("shop_db", {"data"}));
   const auto is_strict = [this] {
     const TaskPtr task = world_.Wanted("shop_db").at(0);
-    return task->extras && LabelOf(task->extras->annotations, "swarm.strict-writer") == "true";
+    return LabelOfTask(*task, "swarm.strict-writer") == "true";
   };
   const auto migrate = [this] {
     world_.Write([](Transaction& tx) { return volumes::RecordLenientWriter(tx, "shop_db"); });
@@ -502,7 +507,7 @@ TEST_F(DataRulesTest, ADatabaseOnAShareWaitsForItsUnreachableNode) {
   Report("n1", {Probed("/share", probe)});
   world_.EditNode("n1", [](pb::Node& node) {
     node.mutable_status()->set_state(pb::NodeStatus::DOWN);
-    node.mutable_status()->set_message(std::string(reasons::kSilenceSuffix));
+    node.mutable_status()->set_message(conditions::TextOf(conditions::NodeReason::kSilent));
   });
   EXPECT_THAT(NextPlace("shop_db").nodes, ElementsAre("n2", "n3"));
   ties_.probes["/share"]["n2"].set_database(true);
@@ -680,7 +685,7 @@ TEST_F(DataRulesTest, AnEmptyVolumeOnAFailedNodeIsLeftOnlyIfItsTaskRanLongEnough
   ReportImageVolume("cache", "/data", false, std::chrono::seconds(1));
   world_.EditNode("n1", [](pb::Node& node) {
     node.mutable_status()->set_state(pb::NodeStatus::DOWN);
-    node.mutable_status()->set_message(std::string(reasons::kSilenceSuffix));
+    node.mutable_status()->set_message(conditions::TextOf(conditions::NodeReason::kSilent));
   });
   EXPECT_TRUE(NextPlace("cache").required);
   cache_.PutUnwritten("n1", {{"cache.1.data", settled}});

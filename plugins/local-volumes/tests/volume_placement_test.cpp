@@ -1,6 +1,6 @@
 // Tests where the plugin local-volumes lets tasks run.
+#include "conditions/node_status.h"
 #include "restore_plan.h"
-#include "slots/standbys.h"
 #include "volume_world.h"
 
 namespace swarm::local_volumes {
@@ -138,7 +138,7 @@ TEST_F(LocalVolumesTest, ReplacingOrForgettingACopyShutsDownItsUnreachableTask) 
   AddOnN1("cache", {"files"});
   world_.EditNode("n1", [](pb::Node& node) {
     node.mutable_status()->set_state(pb::NodeStatus::DOWN);
-    node.mutable_status()->set_message(std::string(reasons::kMassLossSuffix));
+    node.mutable_status()->set_message(conditions::TextOf(conditions::NodeReason::kMassLoss));
   });
   AdvanceTime();
   EXPECT_THAT(Places("db"), testing::UnorderedElementsAre("n1", ""));

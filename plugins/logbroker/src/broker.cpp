@@ -118,13 +118,11 @@ void Broker::AddKeptOutput(const CallContext& call, const SubscriptionPtr& subsc
   if (!query || (query->service_names().empty() && wanted.selector().service_ids().empty())) return;
   const access::Caller caller = access::CallerOf(call);
   subscription->kept.emplace().mutable_stacks()->Assign(caller.stacks.begin(), caller.stacks.end());
-  (void)parts_.store.Read()->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)parts_.store.Read()->ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     if ((node.status().state() == pb::NodeStatus::READY || ListenerOf(node.id()) != nullptr) &&
         peers::RunsSwarmd(node.description()) && subscription->selection.AddNode(node.id()) &&
         !subscription->selection.follow())
       subscription->optional_nodes.insert(node.id());
-    return true;
   });
   subscription->optional_wait =
       parts_.loop.After(kOptionalWait, [this, weak = std::weak_ptr(subscription)] {
@@ -213,7 +211,7 @@ void Broker::ContinueWhereItWas(Subscription* subscription, const std::string& n
 
 void Broker::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
-    if (event.table == Table::kNode) OnNode(static_cast<const pb::Node&>(*event.object).id());
+    if (event.table == Table::kNode) OnNode(event.As<pb::Node>()->id());
   }
   for (const auto& [id, subscription] : subscriptions_) {
     if (!subscription->selection.follow()) continue;

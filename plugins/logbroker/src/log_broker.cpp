@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "broker.h"
-#include "kit/stream_handler.h"
 #include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
+#include "swarmkit/v1/logbroker.calls.h"
 
 namespace swarm::logbroker {
 
@@ -25,25 +25,22 @@ Status LogBroker::RegisterMethods() {
   const auto on_loop = [this](auto fn) { return Bind(loop_, std::weak_ptr(broker_), fn); };
   Broker* const broker = broker_.get();
   Status status;
-  auto add = [&](std::string_view method, std::shared_ptr<StreamHandler> handler) {
-    auto made = context_.router().Register("/docker.swarmkit.v1." + std::string(method),
-                                           std::move(handler));
+  auto add = [&](auto method, auto fn) {
+    auto made = RegisterMethod(context_.router(), method, std::move(fn));
     if (made.ok()) {
       registrations_.push_back(std::move(*made));
     } else if (status.ok()) {
       status = made.status();
     }
   };
-  add("Logs/SubscribeLogs", MakeServerStreamHandler<pb::SubscribeLogsRequest>(
-                                on_loop([broker](ServerStreamPtr stream, const auto& request) {
-                                  broker->Subscribe(std::move(stream), *request);
-                                })));
-  add("LogBroker/ListenSubscriptions",
-      MakeServerStreamHandler<pb::ListenSubscriptionsRequest>(on_loop(
-          [broker](ServerStreamPtr stream, const auto&) { broker->Listen(std::move(stream)); })));
-  add("LogBroker/PublishLogs", kit::MakeStreamHandler(on_loop([broker](ServerStreamPtr stream) {
-        broker->Publish(std::move(stream));
-      })));
+  add(pb::Logs::kSubscribeLogs, on_loop([broker](ServerStreamPtr stream, const auto& request) {
+        broker->Subscribe(std::move(stream), *request);
+      }));
+  add(pb::LogBroker::kListenSubscriptions, on_loop([broker](ServerStreamPtr stream, const auto&) {
+        broker->Listen(std::move(stream));
+      }));
+  add(pb::LogBroker::kPublishLogs,
+      on_loop([broker](ServerStreamPtr stream) { broker->Publish(std::move(stream)); }));
   return status;
 }
 

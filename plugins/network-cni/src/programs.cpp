@@ -1,9 +1,7 @@
 #include "programs.h"
 
-#include <sys/resource.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstdlib>
 #include <cstring>
 
@@ -15,7 +13,6 @@
 namespace swarm::network_cni {
 namespace {
 
-constexpr std::size_t kMostOutput = 1 << 20;
 // The CNI error code for "try again later".
 constexpr int kTryAgain = 11;
 
@@ -58,30 +55,18 @@ Result<Json> Programs::Run(const ProgramCall& call, const Json& configuration) c
       "CNI_NETNS=" + call.network_namespace,
       "CNI_PATH=" + base::Join(folders_, ":"),
       std::string("PATH=") + (search ? search : "/usr/sbin:/usr/bin:/sbin:/bin")};
-  const base::Fd input = base::MemoryFile(base::WriteJson(configuration));
-  const base::Fd output = base::MemoryFile();
-  const base::Fd error_output = base::MemoryFile();
-  if (!input || !output || !error_output) {
-    return Status(Code::kResourceExhausted, context + ": " + std::strerror(errno));
-  }
-  const pid_t pid = base::Spawn({.command = {path},
-                                 .environment = std::move(environment),
-                                 .descriptors = {input.get(), output.get(), error_output.get()},
-                                 .own_process_group = true});
-  if (pid < 0) return Status(Code::kUnknown, context + ": " + std::strerror(errno));
-  // posix_spawn cannot set the child's limit on open files, so set it here. The child is still
-  // loading its program at this point.
-  if (const auto limit = base::OriginalOpenFileLimit())
-    prlimit(pid, RLIMIT_NOFILE, &*limit, nullptr);
-  const auto status =
-      base::WaitForChild(pid, std::chrono::duration_cast<std::chrono::milliseconds>(limit_));
-  if (!status) return Status(Code::kDeadlineExceeded, context + ": it took too long");
-  const std::string text = base::ReadMemoryFile(output, kMostOutput);
-  if (*status != 0) {
-    return ErrorOf(text, base::ReadMemoryFile(error_output, kMostOutput)).WithContext(context);
-  }
+  const base::Captured run =
+      base::Capture({.command = {path},
+                     .environment = std::move(environment),
+                     .own_process_group = true,
+                     .open_files = base::OriginalOpenFileLimit()},
+                    {.input = base::WriteJson(configuration),
+                     .timeout = std::chrono::duration_cast<std::chrono::milliseconds>(limit_)});
+  if (run.error != 0) return Status(Code::kUnknown, context + ": " + std::strerror(run.error));
+  if (!run.status) return Status(Code::kDeadlineExceeded, context + ": it took too long");
+  if (run.status != 0) return ErrorOf(run.output, run.errors).WithContext(context);
   if (call.command != "ADD") return Json();
-  Json answer = base::ParseJson(text);
+  Json answer = base::ParseJson(run.output);
   if (answer.is_object()) return answer;
   return Status(Code::kUnknown, context + ": its answer is not a JSON object");
 }

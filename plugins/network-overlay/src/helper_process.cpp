@@ -42,12 +42,12 @@ std::string ReadShortText(int file) {
 Result<std::string> RunHelper(std::vector<std::string> command, int input) {
   const base::Fd error_output = base::MemoryFile();
   const std::string program = command[0];
-  const pid_t child = base::Spawn(
+  base::ChildProcess child = base::Spawn(
       {.command = std::move(command), .descriptors = {input, base::kDevNull, error_output.get()}});
-  if (child < 0) {
+  if (!child) {
     return Status(Code::kFailedPrecondition, "cannot run " + program + ": " + std::strerror(errno));
   }
-  if (!base::WaitForChild(child, kLongestStart))
+  if (!child.Wait(kLongestStart))
     return Status(Code::kUnavailable, program + " did not start within a minute");
   return ReadShortText(error_output.get());
 }

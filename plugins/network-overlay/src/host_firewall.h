@@ -9,8 +9,6 @@
 
 namespace swarm::network_overlay {
 
-inline constexpr const char* kFirewallLabel = "swarm.network.problem.firewall";
-
 // Works in the namespace of the calling thread. `name` is the switch's name.
 class HostFirewall {
  public:

@@ -21,7 +21,6 @@
 
 namespace swarm::network_overlay {
 
-inline constexpr const char* kNamesProblemLabel = "swarm.network.problem.names";
 // Stale names expire once other nodes have had time to send all their records:
 // kStaleAfterFirstRecord after the first such record, or kStaleAfterManager after a manager is
 // reached, whichever comes first.
@@ -35,7 +34,7 @@ class NamePublisher {
     std::string state_dir;  // the switch's state folder
     std::string program;
   };
-  // `report` gets the text for kNamesProblemLabel when it changes.
+  // `report` gets the text for conditions::NodeFact::kNamesProblem when it changes.
   NamePublisher(Loop& loop, const Clock& clock, Logger log, Options options,
                 Function<void(std::optional<std::string>)> report);
 

@@ -6,12 +6,12 @@
 #include "addresses.h"
 #include "base/host_port.h"
 #include "base/strings.h"
+#include "conditions/node_report.h"
 #include "icmp_echoes.h"
 #include "network_report/encryption.h"
 #include "packet_sizes.h"
 #include "records.h"
 #include "requirements.h"
-#include "slots/standbys.h"
 #include "swarm/bind.h"
 #include "swarm/files.h"
 #include "swarm/ids.h"
@@ -36,7 +36,7 @@ Overlay::Overlay(Parts parts)
              {parts_.options.state_dir,
               FindNameProgram(parts_.runtime.files(), parts_.options.helper)},
              [this](std::optional<std::string> text) {
-               parts_.describe(kNamesProblemLabel, std::move(text));
+               parts_.describe(conditions::NodeFact::kNamesProblem, std::move(text));
              }) {}
 
 Overlay::~Overlay() = default;
@@ -64,9 +64,8 @@ void Overlay::Configure(const pb::Node& node) {
   confirms_silence_ = known.role() == pb::MANAGER;
   if (exchange_) exchange_->ConfirmSilence(confirms_silence_);
   node_id_ = known.id();
-  const auto& labels = known.description().engine().labels();
-  const auto label = labels.find(slots::kGivenUpLabel);
-  given_up_addresses_ = base::SplitNonEmpty(label == labels.end() ? "" : label->second, " ");
+  given_up_addresses_ = base::SplitNonEmpty(
+      conditions::ValueOf(known.description(), conditions::NodeFact::kGivenUp), " ");
   if (exchange_) exchange_->KeepWhileMachinesAnswer(given_up_addresses_);
   if (known.vxlanudpport() != 0) tunnel_port_ = static_cast<std::uint16_t>(known.vxlanudpport());
   const std::string& configured = parts_.options.address;
@@ -197,8 +196,8 @@ void Overlay::StartPathMonitor(const Network& ingress) {
       (encrypts_all_ ? kUdpAroundEsp : 0);
   path_monitor_ = std::make_unique<PathMonitor>(
       PathMonitor::Parts{*parts_.loop, parts_.runtime.clock(), parts_.log, *switch_,
-                         [this](const char* label, std::optional<std::string> text) {
-                           parts_.describe(label, std::move(text));
+                         [this](conditions::NodeFact fact, std::optional<std::string> text) {
+                           parts_.describe(fact, std::move(text));
                          },
                          TunnelAddress(), tunnel_port_, Exchange::Options().port, MtuOf(ingress),
                          overhead, parts_.options.probe_ports},

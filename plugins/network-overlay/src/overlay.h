@@ -16,6 +16,7 @@
 
 #include "attachment/paths.h"
 #include "conditions/condition.h"
+#include "conditions/node_report.h"
 #include "exchange.h"
 #include "host_watch.h"
 #include "members.h"
@@ -59,8 +60,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     Runtime& runtime;
     Logger log;
     OverlayOptions options;
-    // Sets a label of the node, for `swarmctl network check`, or removes it.
-    Function<void(const char* label, std::optional<std::string>)> describe;
+    // Reports a fact about the node, for `swarmctl network check`, or removes it.
+    Function<void(conditions::NodeFact fact, std::optional<std::string>)> describe;
     // Sets whether managers may place tasks with overlay networks here. Initially they may.
     Function<void(bool)> offer;
     conditions::Registry* conditions = nullptr;

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "addresses.h"
+#include "conditions/node_report.h"
 #include "host_routes.h"
-#include "network_report/labels.h"
 #include "overlay.h"
 #include "swarm/bind.h"
 
@@ -25,7 +25,7 @@ void Overlay::SetDataPathAddress(const std::string& address) {
     data_path_ = base::IpAddress::Parse(address) && IsLoopback(address) ? "" : address;
     // Set the label now. The node's first description must have it, or `swarmctl status` would
     // check the wrong address.
-    if (!data_path_.empty()) parts_.describe(network_report::kDataPathLabel, data_path_);
+    if (!data_path_.empty()) parts_.describe(conditions::NodeFact::kDataPath, data_path_);
   } else if (configured != address) {
     parts_.log.Warn("The data path address is ignored, because this plugin has the setting address",
                     {{"ignored", address}, {"address", configured}});
@@ -76,9 +76,9 @@ void Overlay::UseAddress() {
                     {{"address", TunnelAddress()}, {"private", private_addresses_.tunnels}});
   }
   if (parts_.options.optional) DecideOffer(ListenAddress());
-  parts_.describe(network_report::kMembersLabel, members_.MemberListLabel(address_));
+  parts_.describe(conditions::NodeFact::kMembers, members_.MemberListLabel(address_));
   const bool named = !data_path_.empty() || !parts_.options.address.empty();
-  parts_.describe(network_report::kDataPathLabel,
+  parts_.describe(conditions::NodeFact::kDataPath,
                   named ? std::optional(TunnelAddress()) : std::nullopt);
   // A node with only a loopback address is a single-machine cluster or a local trial.
   const bool reachable = !IsLoopback(address_);

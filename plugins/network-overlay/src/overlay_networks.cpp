@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "addresses.h"
-#include "network_report/labels.h"
+#include "conditions/node_report.h"
 #include "overlay.h"
 #include "records.h"
 #include "swarm/bind.h"
@@ -110,7 +110,7 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
   if (member.alive && !stopped_) switch_->AdmitMember(member.address);
   StartResyncTimer(member);
   const bool changed = members_.Note(member);
-  parts_.describe(network_report::kMembersLabel, members_.MemberListLabel(address_));
+  parts_.describe(conditions::NodeFact::kMembers, members_.MemberListLabel(address_));
   if (!changed) return;
   if (const auto ingress = networks_.find(ingress_); path_monitor_ && ingress != networks_.end())
     path_monitor_->SetPeers(OtherNodes(ingress->second));
@@ -432,7 +432,7 @@ void Overlay::ApplyPublished() {
     uplink.switch_end = switch_->switch_end();
     uplink.gateway_subnet = parts_.options.gateway_subnet;
     set = published_.Set(*switch_, uplink, services);
-    parts_.describe(network_report::kRefusedPortsLabel, published_.Problem());
+    parts_.describe(conditions::NodeFact::kPortsProblem, published_.Problem());
   }
   // A port that this node cannot open cannot be probed.
   const std::set<std::uint16_t> refused = published_.Refused(Protocol::kTcp);

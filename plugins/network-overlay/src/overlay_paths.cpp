@@ -4,7 +4,8 @@
 
 #include "addresses.h"
 #include "base/strings.h"
-#include "network_report/labels.h"
+#include "conditions/node_report.h"
+#include "network_report/failing_ports.h"
 #include "overlay.h"
 #include "syn_probe.h"
 
@@ -118,7 +119,7 @@ void Overlay::DescribeFailingPorts(const std::map<std::string, std::set<std::uin
     if (entries.size() < kMostFailingNodes)
       entries.push_back(FailingEntry(node.empty() ? network_report::kOwnTasks : node, ports));
   }
-  parts_.describe(network_report::kFailingPortsLabel,
+  parts_.describe(conditions::NodeFact::kFailingPorts,
                   entries.empty() ? std::nullopt : std::optional(base::Join(entries, " ")));
 }
 
@@ -131,7 +132,7 @@ bool Overlay::NoteWhetherAlone() {
   // nobody is slow to declare the others dead.
   if (!expects_others || last_answer_time_ == SteadyTime()) last_answer_time_ = now;
   const bool alone = now - last_answer_time_ >= kAloneAfter;
-  parts_.describe(network_report::kAloneLabel,
+  parts_.describe(conditions::NodeFact::kAlone,
                   alone ? std::optional<std::string>("true") : std::nullopt);
   return alone;
 }

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "addresses.h"
+#include "conditions/node_report.h"
 #include "host_firewall.h"
-#include "network_report/labels.h"
 #include "overlay.h"
 #include "subnet_overlaps.h"
 
@@ -27,7 +27,8 @@ void Overlay::RepairHost() {
     SaveSnapshotSoon();
     if (published_.NeedsRepair(*switch_)) ApplyPublished();
     const std::string problem = switch_->firewall_problem();
-    parts_.describe(kFirewallLabel, problem.empty() ? std::nullopt : std::optional(problem));
+    parts_.describe(conditions::NodeFact::kFirewallProblem,
+                    problem.empty() ? std::nullopt : std::optional(problem));
   }
 }
 
@@ -106,9 +107,9 @@ void Overlay::ReportHung(const std::string& program) {
       program + " hung and was replaced; if that recurs, check this machine's load and memory";
   parts_.log.Warn(text);
   hung_.Raise(text);
-  parts_.describe(network_report::kHungHelperLabel, text + ".");
+  parts_.describe(conditions::NodeFact::kHelperProblem, text + ".");
   hung_label_ = parts_.loop->After(kHungHelperLabelTime, [this] {
-    parts_.describe(network_report::kHungHelperLabel, std::nullopt);
+    parts_.describe(conditions::NodeFact::kHelperProblem, std::nullopt);
   });
 }
 
@@ -120,7 +121,7 @@ void Overlay::ReportOverlaps() {
   if (!routes.ok()) return;
   const auto now = DescribeOverlaps(plans, parts_.options.gateway_subnet, *std::move(routes));
   if (now == std::exchange(overlaps_, now)) return;
-  parts_.describe(kSubnetsLabel, now);
+  parts_.describe(conditions::NodeFact::kSubnetsProblem, now);
   if (!now) return parts_.log.Info("Subnets no longer overlap");
   parts_.log.Warn("Subnets overlap", {{"problem", *now}});
 }

@@ -1,6 +1,7 @@
 // The cluster's setting for encryption, and the nodes whose tunnel packets this node accepts.
 #include <utility>
 
+#include "conditions/node_report.h"
 #include "network_report/encryption.h"
 #include "overlay.h"
 #include "requirements.h"
@@ -10,7 +11,7 @@ namespace swarm::network_overlay {
 void Overlay::DescribeEncryption() {
   const std::string_view state =
       encrypts_all_ ? network_report::kEncryptionOn : network_report::kEncryptionOff;
-  parts_.describe(network_report::kEncryptionLabel,
+  parts_.describe(conditions::NodeFact::kEncryption,
                   encryption_support_.ok() ? std::string(state) : encryption_support_.message());
 }
 

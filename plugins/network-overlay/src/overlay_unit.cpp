@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "companion/program.h"
+#include "conditions/node_report.h"
 #include "requirements.h"
 #include "task_plan.h"
 
@@ -81,10 +82,10 @@ Status OverlayUnit::Begin() {
   }
   overlay_ = std::make_shared<Overlay>(
       Overlay::Parts{loop_, runtime_, log_, options_,
-                     [this](const char* label, std::optional<std::string> text) {
+                     [this](conditions::NodeFact fact, std::optional<std::string> text) {
                        const std::lock_guard lock(mutex_);
-                       labels_.erase(label);
-                       if (text) labels_[label] = *std::move(text);
+                       facts_.erase(fact);
+                       if (text) facts_[fact] = *std::move(text);
                      },
                      [this](bool offers) { offers_overlays_ = offers; }, conditions_,
                      [this](const attachment::SilentMachine& machine) { OnSilent(machine); },
@@ -120,9 +121,7 @@ void OverlayUnit::Describe(pb::NodeDescription* description) noexcept {
   if (!overlay_ || !offers_overlays_) return;
   {
     const std::lock_guard lock(mutex_);
-    for (const auto& [label, text] : labels_) {
-      (*description->mutable_engine()->mutable_labels())[label] = text;
-    }
+    for (const auto& [fact, text] : facts_) conditions::Set(fact, text, description);
   }
   auto& plugins = *description->mutable_engine()->mutable_plugins();
   const bool known = std::any_of(plugins.begin(), plugins.end(), [](const auto& plugin) {

@@ -15,6 +15,7 @@
 #include "attachment/service_names.h"
 #include "attachment/silent_machines.h"
 #include "attachment/trusted_tasks.h"
+#include "conditions/node_report.h"
 #include "overlay.h"
 #include "swarm/provides.h"
 #include "swarm/task_networks.h"
@@ -75,7 +76,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   Status unavailable_reason_;         // why `overlay_` is null
   std::atomic<bool> offers_overlays_ = true;
   std::mutex mutex_;
-  std::map<std::string, std::string> labels_;            // guarded by mutex_
+  std::map<conditions::NodeFact, std::string> facts_;    // guarded by mutex_
   std::string host_address_;                             // guarded by mutex_
   std::vector<std::weak_ptr<Watcher>> watchers_;         // guarded by mutex_
   std::weak_ptr<NoticeWatcher> notice_watcher_;          // guarded by mutex_

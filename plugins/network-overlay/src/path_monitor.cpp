@@ -3,8 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include "conditions/node_report.h"
 #include "host_routes.h"
-#include "network_report/labels.h"
 #include "packet_sizes.h"
 #include "switch_names.h"
 #include "syn_probe.h"
@@ -19,16 +19,16 @@ constexpr Duration kBetweenPortChecks = std::chrono::milliseconds(500);
 PathMonitor::PathMonitor(Parts parts, std::unique_ptr<Echoes> echoes)
     : parts_(std::move(parts)),
       reach_(parts_.loop, parts_.clock, {parts_.tunnel_port, parts_.ingress_mtu, parts_.overhead},
-             [this] { parts_.describe(network_report::kFaultsLabel, reach_.Text()); }),
+             [this] { parts_.describe(conditions::NodeFact::kPathFaults, reach_.Text()); }),
       ports_(parts_.clock, {parts_.address, parts_.node_switch.switch_end(), parts_.gossip_port},
              [this](bool from_switch, const std::string& address, std::uint16_t port) {
                return Send(from_switch, address, port);
              }),
       path_mtu_(parts_.node_switch.PathMtu()) {
   reach_.Use(std::move(echoes), MakeHostRoutes(parts_.tunnel_port));
-  parts_.describe(network_report::kFaultsLabel, "");
-  parts_.describe(network_report::kTriedLabel, "");
-  parts_.describe(kForwardingLabel, std::nullopt);
+  parts_.describe(conditions::NodeFact::kPathFaults, "");
+  parts_.describe(conditions::NodeFact::kTried, "");
+  parts_.describe(conditions::NodeFact::kForwardingProblem, std::nullopt);
   Tick();
 }
 
@@ -94,7 +94,7 @@ void PathMonitor::DescribeForwarding() {
   forwarding_fails_ = !forwarding_fails_;
   if (!forwarding_fails_) {
     parts_.log.Info("This machine forwards the packets of tasks again");
-    return parts_.describe(kForwardingLabel, std::nullopt);
+    return parts_.describe(conditions::NodeFact::kForwardingProblem, std::nullopt);
   }
   const std::string text =
       "This machine does not forward the packets of tasks to and from other machines. Find the "
@@ -102,7 +102,7 @@ void PathMonitor::DescribeForwarding() {
       "FAMILY TABLE CHAIN iifname " +
       parts_.node_switch.name() + " accept`, and the same with `oifname`.";
   parts_.log.Warn(text);
-  parts_.describe(kForwardingLabel, text);
+  parts_.describe(conditions::NodeFact::kForwardingProblem, text);
 }
 
 void PathMonitor::DescribeTried() {
@@ -113,7 +113,7 @@ void PathMonitor::DescribeTried() {
   if (ports_.tried_forwarding()) tried += " forwarding";
   if (ports_.tried_ports()) tried += " ports";
   if (std::exchange(tried_label_, tried) != tried)
-    parts_.describe(network_report::kTriedLabel, tried_label_);
+    parts_.describe(conditions::NodeFact::kTried, tried_label_);
 }
 
 }  // namespace swarm::network_overlay

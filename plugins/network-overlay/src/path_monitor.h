@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "balancing.h"
+#include "conditions/node_report.h"
 #include "port_checks.h"
 #include "reach.h"
 #include "swarm/function.h"
@@ -24,8 +25,6 @@
 
 namespace swarm::network_overlay {
 
-inline constexpr const char* kForwardingLabel = "swarm.network.problem.forwarding";
-
 class PathMonitor {
  public:
   struct Parts {
@@ -33,7 +32,7 @@ class PathMonitor {
     const Clock& clock;
     Logger log;
     Switch& node_switch;  // must be open
-    Function<void(const char* label, std::optional<std::string>)> describe;
+    Function<void(conditions::NodeFact fact, std::optional<std::string>)> describe;
     std::string address;  // of this node
     std::uint16_t tunnel_port = 0;
     std::uint16_t gossip_port = 0;

@@ -11,8 +11,6 @@
 
 namespace swarm::network_overlay {
 
-inline constexpr const char* kSubnetsLabel = "swarm.network.problem.subnets";
-
 // Returns the routes of the calling thread's network namespace.
 Result<std::vector<links::Route>> MachineRoutes();
 

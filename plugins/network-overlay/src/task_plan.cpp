@@ -1,5 +1,7 @@
 #include "task_plan.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -10,11 +12,10 @@
 #include "base/strings.h"
 #include "engine_resolver.h"
 #include "mesh/ports.h"
+#include "model/service.h"
 #include "packet_sizes.h"
 #include "privileges/labels.h"
 #include "privileges/publish_addresses.h"
-#include "project/labels.h"
-#include "reasons/readiness.h"
 #include "swarm/task.h"
 #include "switch_names.h"
 
@@ -23,7 +24,6 @@ namespace {
 
 constexpr const char* kTunnelIds = "com.docker.network.driver.overlay.vxlanid_list";
 constexpr const char* kMtu = "com.docker.network.driver.mtu";
-constexpr const char* kStack = "com.docker.stack.namespace";
 // The command is truncated, because it is searched once for each alias.
 constexpr std::size_t kLongestHealthCommand = 4096;
 
@@ -109,20 +109,15 @@ Status PlanHostPorts(const pb::Task& task, TaskPlan* out) {
   return Status::Ok();
 }
 
-bool IsOfProject(const pb::Task& task) {
-  return task.service_annotations().labels().contains(std::string(project::kNodeLabel));
-}
-
 // Compose calls the container of the task shop_db.1 "shop-db-1". Empty if the task has no such
 // name.
 std::string ContainerNameInCompose(const pb::Task& task) {
-  const pb::Annotations& service = task.service_annotations();
-  const auto stack = service.labels().find(kStack);
-  if (!IsOfProject(task) || stack == service.labels().end() ||
-      !service.name().starts_with(stack->second + "_"))
+  const model::Workload service = model::Of(task);
+  const std::string& stack = service.stack();
+  if (!service.Has(option::kProjectNode) || stack.empty() ||
+      !service.name().starts_with(stack + "_"))
     return "";
-  return stack->second + "-" + service.name().substr(stack->second.size() + 1) + "-" +
-         std::to_string(task.slot());
+  return fmt::format("{}-{}-{}", stack, service.name().substr(stack.size() + 1), task.slot());
 }
 
 Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& attachment) {
@@ -143,7 +138,7 @@ Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& 
   auto& aliases = task.spec().has_attachment() ? out.task_names : out.aliases;
   aliases.insert(aliases.end(), attachment.aliases().begin(), attachment.aliases().end());
   out.on_swarmd = true;
-  out.calls_as_service = IsOfProject(task);
+  out.calls_as_service = model::Of(task).Has(option::kProjectNode);
   return out;
 }
 
@@ -162,9 +157,8 @@ std::vector<PublishedPort> IngressPorts(const pb::Task& task) {
 }
 
 bool OfSameStack(const pb::Task& task, const pb::Network& network) {
-  const auto& own = task.service_annotations().labels();
-  const auto& its = network.spec().annotations().labels();
-  return own.contains(kStack) && its.contains(kStack) && own.at(kStack) == its.at(kStack);
+  const std::string& stack = model::StackOf(task);
+  return !stack.empty() && stack == model::StackOf(network);
 }
 
 // Fills in the machine's DNS settings where the service has none.
@@ -347,10 +341,9 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   std::erase(out.name_servers, "127.0.0.11");
   out.health_command = base::ToLower(
       Words(task.spec().container().healthcheck().test()).substr(0, kLongestHealthCommand));
-  out.reachable_while_starting = reasons::HasHealthCheck(task.spec()) &&
-                                 reasons::MayStartUnhealthy(task.service_annotations());
-  const auto& labels = task.service_annotations().labels();
-  if (labels.contains(kStack)) out.stack = labels.at(kStack);
+  out.reachable_while_starting =
+      model::HasHealthCheck(task.spec()) && model::Of(task).Value(option::kMayStartUnhealthy);
+  out.stack = model::StackOf(task);
   const pb::ContainerSpec::DNSConfig complete = WithDefaults(dns, host_resolv_conf);
   out.resolv_conf = ResolvConf(complete, out.OnOverlay());
   out.needs_name_server = !out.OnOverlay() && complete.nameservers().empty();
@@ -365,7 +358,8 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   }
   // Move the network for outbound traffic to the front. As in Compose, that traffic then uses eth0,
   // whose address is the one that the task's hostname and its service's name resolve to.
-  if (const auto way_out = out.EgressNetwork(); way_out && IsOfProject(task)) {
+  if (const auto way_out = out.EgressNetwork();
+      way_out && model::Of(task).Has(option::kProjectNode)) {
     const auto network = out.networks.begin() + static_cast<std::ptrdiff_t>(*way_out);
     std::rotate(out.networks.begin(), network, network + 1);
   }

@@ -9,6 +9,7 @@
 #include "kit/text.h"
 #include "message.h"
 #include "swarm/times.h"
+#include "swarmd/v1/notifications.calls.h"
 #include "webhook.h"
 
 namespace swarm::notify {
@@ -60,14 +61,14 @@ Notifier::Notifier(ComponentContext& context, InstanceContext& host,
       heading_("swarmd on " + Literal(host.node().hostname) + ":"),
       problems_(host.Find<Problems>()),
       transport_(std::move(transport)),
-      methods_(context, host.router(), "swarmd.v1.Notifications") {}
+      methods_(context, host.router()) {}
 
 void Notifier::Begin(const ViewPtr& /*view*/) {
   LoadReceivers();
-  methods_.Add("AddReceiver", this, &Notifier::Add);
-  methods_.Add("ListReceivers", this, &Notifier::List);
-  methods_.Add("TestReceiver", this, &Notifier::Test);
-  methods_.Add("RemoveReceiver", this, &Notifier::Remove);
+  methods_.Add(api::Notifications::kAddReceiver, this, &Notifier::Add);
+  methods_.Add(api::Notifications::kListReceivers, this, &Notifier::List);
+  methods_.Add(api::Notifications::kTestReceiver, this, &Notifier::Test);
+  methods_.Add(api::Notifications::kRemoveReceiver, this, &Notifier::Remove);
 }
 
 void Notifier::OnCommit(const Commit& commit) {

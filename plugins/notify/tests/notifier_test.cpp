@@ -13,7 +13,7 @@
 #include "access/grant_kind.h"
 #include "base/json.h"
 #include "base/strings.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "domains/certificates.h"
 #include "fakes/router.h"
 #include "fakes/world.h"
@@ -279,7 +279,8 @@ TEST_F(NotifierTest, AFullDiskAlertStaysOpenWhileItsNodeIsDown) {
   const auto set_disk = [this](const char* message) {
     world_.EditNode("n1", [&](pb::Node& node) {
       node.mutable_description()->mutable_engine();
-      conditions::SetLabel(conditions::kDiskFull, message, node.mutable_description());
+      conditions::Set({conditions::FaultKind::kCondition, std::string(conditions::kDiskFull)},
+                      message, node.mutable_description());
     });
   };
   set_disk("no space in /var");

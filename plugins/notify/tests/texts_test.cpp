@@ -6,8 +6,8 @@
 #include <string>
 
 #include "base/json.h"
+#include "gotext/runes.h"
 #include "message.h"
-#include "text/utf8.h"
 #include "webhook.h"
 
 namespace swarm::notify {
@@ -32,7 +32,7 @@ TEST(TextsTest, RandomTextsGiveValidRequestsAndRandomUrlsAreChecked) {
     std::string input;
     for (auto count = random() % 12; count > 0; --count) input += parts[random() % parts.size()];
     const std::string text = Literal(input);
-    EXPECT_TRUE(text::IsUtf8(text));
+    EXPECT_TRUE(gotext::IsUtf8(text));
     EXPECT_EQ(std::ranges::count(text, '`'), 2);
     EXPECT_EQ(text.find_first_of("<@\n"), text.npos);
     const std::string url = "http://" + input;

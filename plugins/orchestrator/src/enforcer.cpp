@@ -225,10 +225,10 @@ void Enforcer::AfterScan() {
 
 void Enforcer::OnNode(const Event& event, const View& view) {
   if (event.change == Change::kRemove) return;
-  const auto& node = static_cast<const pb::Node&>(*event.object);
-  const auto* before = static_cast<const pb::Node*>(event.old_object.get());
+  const auto& node = *event.As<pb::Node>();
+  const auto* before = event.OldAs<pb::Node>();
   if (before && constraint::SamePlace(node, *before)) return;
-  Check(std::static_pointer_cast<const pb::Node>(event.object), view);
+  Check(event.Shared<pb::Node>(), view);
 }
 
 void Enforcer::Check(const NodePtr& node, const View& view) {

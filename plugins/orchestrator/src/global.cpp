@@ -86,8 +86,7 @@ void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> d
   });
   std::vector<Op> ops;
   std::vector<Slot> slots;
-  (void)view->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view->ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     if (IsInvalid(&node)) return true;
     const auto found = by_node.find(node.id());
     const Slot tasks = found == by_node.end() ? Slot() : std::move(found->second);

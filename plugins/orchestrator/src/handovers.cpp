@@ -1,11 +1,10 @@
 #include "handovers.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include "model/service.h"
 #include "slots/handover.h"
-#include "slots/overlap.h"
 #include "succession.h"
 
 namespace swarm::orchestrator {
@@ -32,17 +31,11 @@ bool HasStaleForceLabel(const pb::Node& node) {
 }
 
 // Whether the scheduler may find that two tasks of the service cannot run side by side.
-bool MayCompete(const pb::ServiceSpec& spec) {
-  const pb::Resources& reserved = spec.task().resources().reservations();
+bool MayCompete(const model::Service& service) {
+  const pb::Resources& reserved = service.task().resources().reservations();
   return reserved.nano_cpus() > 0 || reserved.memory_bytes() > 0 || !reserved.generic().empty() ||
-         spec.task().placement().max_replicas() > 0 ||
-         std::ranges::any_of(spec.endpoint().ports(),
-                             [](const pb::PortConfig& port) {
-                               return port.publish_mode() == pb::PortConfig::HOST;
-                             }) ||
-         std::ranges::any_of(spec.task().container().mounts(), [](const pb::Mount& mount) {
-           return mount.type() == pb::Mount::CLUSTER;
-         });
+         service.task().placement().max_replicas() > 0 || service.HasHostPort() ||
+         service.HasMount(model::Mount::Kind::kCluster);
 }
 
 // Whether a replica of the service serves on a node where it can stay.
@@ -60,11 +53,11 @@ bool ServesElsewhere(const std::string& service_id, const Reader& reader) {
 bool MovesFirst(const pb::Service& service, const Task& next, const Task& old,
                 const Reader& reader) {
   const bool is_up_to_date = IsUpToDate(service, old, reader);
-  if (is_up_to_date && slots::MovesWithoutGap(service.spec())) return true;
+  if (is_up_to_date && model::Of(service).MovesWithoutGap()) return true;
   // During a paused update, the successor keeps the earlier version.
   const bool only_moves = is_up_to_date || next.spec_version == old.spec_version;
   return only_moves && next.status.state >= pb::ASSIGNED &&
-         slots::KeepsLastReplica(service.spec(), *old.spec) &&
+         model::Service(service.spec(), *old.spec).KeepsLastReplica() &&
          !ServesElsewhere(service.id(), reader);
 }
 
@@ -99,7 +92,7 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
   }
   if (!held) return state == pb::RUNNING ? kStopOld : kWait;
   if (!overlaps) return state >= pb::READY ? kStopOld : kWait;
-  const bool decided = state >= pb::ASSIGNED || (!drain && !MayCompete(service->spec()));
+  const bool decided = state >= pb::ASSIGNED || (!drain && !MayCompete(model::Of(*service)));
   return decided ? kStartNext : kWait;
 }
 
@@ -160,7 +153,7 @@ void Handovers::OnNode(const pb::Node& node) {
         const NodePtr current = tx.Get<pb::Node>(id);
         if (!current || !HasStaleForceLabel(*current)) return Status::Ok();
         auto changed = std::make_shared<pb::Node>(*current);
-        changed->mutable_spec()->mutable_annotations()->mutable_labels()->erase(slots::kDrainLabel);
+        option::kDrain.Erase(changed->mutable_spec()->mutable_annotations()->mutable_labels());
         return tx.Update(std::move(changed));
       },
       // If the write fails, the node's next change retries it.

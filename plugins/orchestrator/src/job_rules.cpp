@@ -4,7 +4,8 @@
 #include <tuple>
 #include <utility>
 
-#include "swarm/times.h"
+#include "base/task_times.h"
+#include "model/lifecycle.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -28,19 +29,15 @@ bool MayRunAgain(const pb::Service& service, const Slot& tasks) {
   const Task& last = **std::max_element(tasks.begin(), tasks.end(), CreatedBefore);
   if (last.status.state == pb::COMPLETE) return false;
   if (!HasFailed(last)) return true;
-  // Without a restart policy every task is restarted, but an empty policy means "none".
-  if (!service.spec().task().has_restart()) return true;
-  const pb::RestartPolicy& policy = service.spec().task().restart();
-  if (policy.condition() == pb::RestartPolicy::NONE) return false;
-  if (policy.max_attempts() == 0) return true;
-  const Duration window = ToDuration(policy.window());
-  const WallTime until = ToWallTime(TaskTimestamp(last));
-  const auto failures = std::count_if(tasks.begin(), tasks.end(), [&](const TaskPtr& task) {
-    return HasFailed(*task) &&
-           (window <= Duration::zero() || ToWallTime(TaskTimestamp(*task)) > until - window);
-  });
+  const model::Restart policy = model::RestartOf(service.spec().task());
+  const WallTime until = base::BoundedTime(TaskTimestamp(last));
   // Each failure but the last one led to a restart.
-  return static_cast<std::uint64_t>(failures) <= policy.max_attempts();
+  const auto restarts = std::ranges::count_if(tasks, [&](const TaskPtr& task) {
+    return task.get() != &last && HasFailed(*task) &&
+           policy.Counts(until - base::BoundedTime(TaskTimestamp(*task)));
+  });
+  return policy.Follows(last.status.state) &&
+         policy.AllowsAnother(static_cast<std::uint64_t>(restarts));
 }
 
 JobSlot JudgeJobSlot(const pb::Service& service, const Slot& tasks) {

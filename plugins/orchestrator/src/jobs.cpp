@@ -82,14 +82,12 @@ void Jobs::PlanGlobal(const pb::Service& service, const View& view, Plan& plan) 
     return true;
   });
   const std::size_t existing = by_node.size();
-  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     const JobSlot slot = JudgeJobSlot(service, by_node[node.id()]);
     DropSurplus(slot, plan.ops);
     const bool eligible = node.spec().availability() == pb::NodeSpec::ACTIVE &&
                           eligibility.Allows(node) && eligibility.CanRun(node);
     PlanNode(node, eligible, slot, plan);
-    return true;
   });
   tools_.LimitCreations(service, existing, plan.ops);
 }

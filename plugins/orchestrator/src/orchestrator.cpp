@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/availability.h"
+#include "conditions/faults.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
+#include "model/lifecycle.h"
 #include "saved_hostnames.h"
 #include "service/limits.h"
 #include "slots/standbys.h"
@@ -61,17 +62,13 @@ Orchestrator::Orchestrator(ComponentContext& context, audit::Author author,
 void Orchestrator::BeforeScan(const View& view) {
   tools_.cluster = FindCluster(view);
   if (tools_.cluster) reaper_.OnCluster(*tools_.cluster);
-  (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
+  (void)view.ForEach<pb::Service>(By::All(), [this](const pb::Service& service) {
     findings_.modes.emplace(service.id(), ModeOf(service));
-    return true;
   });
-  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
-    if (!IsInvalid(&node) && !constraint::HasOutage(node.description())) {
+  (void)view.ForEach<pb::Node>(By::All(), [this](const pb::Node& node) {
+    if (!IsInvalid(&node) && !conditions::HasOutage(node.description())) {
       findings_.sound_nodes.insert(node.id());
     }
-    return true;
   });
 }
 
@@ -87,7 +84,7 @@ void Orchestrator::OnScanned(const TaskPtr& task, const View& view) {
   if (slots::IsStandby(*task)) return findings_.standbys.push_back(task);
   // Only what limits restarts needs its history. That of jobs is read when it is needed.
   if (!IsJob(mode) && !slots::WasStandby(*task) && task->has_spec_version &&
-      task->spec->restart().max_attempts() > 0) {
+      model::RestartOf(*task->spec).max_attempts > 0) {
     findings_.replaced[task->service_id][SlotOf(*task)].push_back(task);
   }
   if (!IsWanted(*task)) return;
@@ -103,10 +100,8 @@ void Orchestrator::AfterScan(const View& view) {
   reaper_.AfterScan(view);
   for (const auto& [service_id, slots] : findings.replaced) RebuildHistory(slots);
   for (const auto& [task, mode] : findings.to_repair) RepairTask(task, mode, view);
-  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     if (slots::KeepsTasks(node)) standbys_.OnNode(node, false, view);
-    return true;
   });
   for (const TaskPtr& task : findings.standbys) standbys_.OnTask(*task);
   standbys_.ReviewAll();
@@ -115,11 +110,9 @@ void Orchestrator::AfterScan(const View& view) {
     if (!findings.modes.contains(service_id)) ForgetHostnames(context_, service_id);
   }
   enforcer_.AfterScan();
-  (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
+  (void)view.ForEach<pb::Service>(By::All(), [this](const pb::Service& service) {
     NoteMode(service);
     QueueReconcile(service.id());
-    return true;
   });
 }
 
@@ -139,7 +132,7 @@ void Orchestrator::Follow(const Commit& commit) {
       standbys_.OnTask(*event.task);
       reaper_.OnTask(event);
     } else if (event.table == Table::kCluster && event.change != Change::kRemove) {
-      tools_.cluster = std::static_pointer_cast<const pb::Cluster>(event.object);
+      tools_.cluster = event.Shared<pb::Cluster>();
       reaper_.OnCluster(*tools_.cluster);
     } else if (event.table == Table::kNode) {
       restarts_.OnNode(event);
@@ -153,7 +146,7 @@ void Orchestrator::Follow(const Commit& commit) {
 }
 
 void Orchestrator::OnService(const Event& event) {
-  const auto& service = static_cast<const pb::Service&>(*event.object);
+  const auto& service = *event.As<pb::Service>();
   standbys_.OnService(service.id());
   if (event.change == Change::kRemove) {
     global_services_.erase(service.id());
@@ -217,11 +210,11 @@ void Orchestrator::OnJobTask(const Event& event, const View& view) {
 }
 
 void Orchestrator::OnNode(const Event& event, const View& view) {
-  const auto& node = static_cast<const pb::Node&>(*event.object);
+  const auto& node = *event.As<pb::Node>();
   const bool removed = event.change == Change::kRemove;
   standbys_.OnNode(node, removed, view);
   if (removed || IsInvalid(&node)) return NodeLost(node.id(), removed, view);
-  const auto* before = static_cast<const pb::Node*>(event.old_object.get());
+  const auto* before = event.OldAs<pb::Node>();
   if (before && slots::KeepsTasks(*before)) {
     // Updates have passed its tasks by.
     (void)view.FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {

@@ -5,7 +5,7 @@
 
 #include "base/task_times.h"
 #include "job_rules.h"
-#include "jobs/completion.h"
+#include "model/service.h"
 #include "service/limits.h"
 #include "swarm/batch.h"
 
@@ -46,6 +46,10 @@ TaskPtr FirstFailureOfSeries(Slot oldest_first) {
     first = *task;
   }
   return first;
+}
+
+std::uint64_t MaxAttemptsOf(const pb::Service& service) {
+  return model::RestartOf(service.spec().task()).max_attempts;
 }
 
 }  // namespace
@@ -95,12 +99,9 @@ void Reaper::OnTask(const Event& event) {
 }
 
 void Reaper::OnServiceUpdate(const Event& event, const View& view) {
-  const auto* before = static_cast<const pb::Service*>(event.old_object.get());
-  const auto& service = static_cast<const pb::Service&>(*event.object);
-  const auto attempts = [](const pb::Service& s) {
-    return s.spec().task().restart().max_attempts();
-  };
-  if (!before || attempts(*before) == attempts(service)) return;
+  const auto* before = event.OldAs<pb::Service>();
+  const auto& service = *event.As<pb::Service>();
+  if (!before || MaxAttemptsOf(*before) == MaxAttemptsOf(service)) return;
   (void)view.FindTasks(By::Service(service.id()), [this](const TaskPtr& task) {
     if (Historic(*task)) dirty_.insert({task->service_id, SlotOf(*task)});
     return true;
@@ -110,9 +111,9 @@ void Reaper::OnServiceUpdate(const Event& event, const View& view) {
 
 std::int64_t Reaper::LimitOf(const pb::Service* service) const {
   if (!service || ModeOf(*service) == Mode::kOther) return -1;
-  const std::uint64_t attempts = service->spec().task().restart().max_attempts();
+  const std::uint64_t attempts = MaxAttemptsOf(*service);
   // Only its last task shows that a slot is done.
-  if (attempts == 0 && limit_ == 0 && jobs::MayComplete(service->spec().annotations())) return 1;
+  if (attempts == 0 && limit_ == 0 && model::Of(*service).Value(option::kMayComplete)) return 1;
   if (attempts == 0) return limit_;
   return static_cast<std::int64_t>(std::min(attempts, services::kMaxHistory)) + 1;
 }
@@ -170,7 +171,7 @@ void Reaper::Trim(const View& view, const DirtySlot& dirty) {
   const TaskPtr kept = wanted || limit == 0 ? nullptr : LastOf(*service, tasks, view);
   // The next task and the newest failure come first. With a limit on attempts, a new leader counts
   // the restarts by the newest tasks.
-  const bool has_room = limit > 2 && service->spec().task().restart().max_attempts() == 0;
+  const bool has_room = limit > 2 && MaxAttemptsOf(*service) == 0;
   const TaskPtr cause = has_room ? FirstFailureOfSeries(tasks) : nullptr;
   // It goes last.
   std::ranges::stable_partition(tasks, [&cause](const TaskPtr& task) { return task != cause; });

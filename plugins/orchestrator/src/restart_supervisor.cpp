@@ -4,10 +4,11 @@
 #include <utility>
 
 #include "base/task_times.h"
+#include "conditions/faults.h"
+#include "conditions/reboot.h"
 #include "constraint/availability.h"
 #include "job_rules.h"
-#include "jobs/completion.h"
-#include "reasons/node_shutdown.h"
+#include "model/service.h"
 #include "slots/handover.h"
 #include "slots/standbys.h"
 #include "succession.h"
@@ -17,17 +18,8 @@
 namespace swarm::orchestrator {
 namespace {
 
-constexpr Duration kDefaultDelay = std::chrono::seconds(5);
 // With the default heartbeat period, a node has been silent at least this long when it is down.
 constexpr Duration kLeastSilence = std::chrono::seconds(5);
-
-// Without a policy everything is restarted; a policy that is there but empty says "none".
-pb::RestartPolicy PolicyOf(const pb::TaskSpec& spec) {
-  if (spec.has_restart()) return spec.restart();
-  pb::RestartPolicy any;
-  any.set_condition(pb::RestartPolicy::ANY);
-  return any;
-}
 
 // Ends a new task's waiting. The slot of a job may have completed meanwhile, because the task
 // before it got there while it was being stopped.
@@ -105,9 +97,8 @@ RestartSupervisor::RestartSupervisor(
 Duration RestartSupervisor::DelayAfter(const Task& old_task) {
   // A job's task that did not fail was lost with its node; to wait would gain nothing.
   if (IsOfJob(old_task) && !HasFailed(old_task)) return Duration::zero();
-  if (reasons::EndedWithNode(old_task)) return Duration::zero();
-  const pb::RestartPolicy& policy = old_task.spec->restart();
-  return policy.has_delay() ? ToDuration(policy.delay()) : kDefaultDelay;
+  if (conditions::EndedInReboot(old_task)) return Duration::zero();
+  return model::RestartOf(*old_task.spec).delay;
 }
 
 Duration RestartSupervisor::DelayAfterSilence(const Task& old_task) {
@@ -206,7 +197,7 @@ bool RestartSupervisor::PlanDrain(const TaskPtr& task, const View& view,
     return true;
   }
   // Successors that have used up the slot's attempts are no reason to stop what works.
-  const bool again = HasFailed(*newest) && PolicyOf(*task->spec).max_attempts() > 0;
+  const bool again = HasFailed(*newest) && model::RestartOf(*task->spec).max_attempts > 0;
   if (!again && !ShouldRestart(*task)) return false;
   Replacement& next = plan.emplace_back();
   next.old_id = task->id;
@@ -215,58 +206,46 @@ bool RestartSupervisor::PlanDrain(const TaskPtr& task, const View& view,
   next.old_stays = true;
   next.counts = UsesAttempt(*newest);
   next.wait_for = task;
-  if (HasFailed(*newest)) next.delay = kDefaultDelay;
+  if (HasFailed(*newest)) next.delay = model::kDefaultRestartDelay;
   return true;
 }
 
 bool RestartSupervisor::ShouldRestart(const Task& task) {
+  model::Restart policy = model::RestartOf(*task.spec);
   // A node tells being done from being stopped only if the task was made with the label.
-  if (task.status.state == pb::COMPLETE && task.service_annotations &&
-      jobs::MayComplete(*task.service_annotations)) {
+  if (task.status.state == pb::COMPLETE && model::Of(task).Value(option::kMayComplete)) {
     const ServicePtr service = context_.Read()->Get<pb::Service>(task.service_id);
-    if (service && jobs::MayComplete(service->spec().annotations())) return false;
+    policy.may_complete = service && model::Of(*service).Value(option::kMayComplete);
   }
-  const pb::RestartPolicy policy = PolicyOf(*task.spec);
-  switch (policy.condition()) {
-    case pb::RestartPolicy::ANY:
-      break;
-    case pb::RestartPolicy::ON_FAILURE:
-      if (task.status.state == pb::COMPLETE) return false;
-      break;
-    default:
-      return false;
-  }
-  return policy.max_attempts() == 0 || !UsesAttempt(task) || !Exhausted(task, policy);
+  return policy.Follows(task.status.state) &&
+         (!UsesAttempt(task) || policy.AllowsAnother(AttemptsBefore(task, policy)));
 }
 
-bool RestartSupervisor::Exhausted(const Task& task, const pb::RestartPolicy& policy) {
+std::uint64_t RestartSupervisor::AttemptsBefore(const Task& task, const model::Restart& policy) {
   const auto service = history_.find(task.service_id);
-  if (service == history_.end()) return false;
+  if (service == history_.end()) return 0;
   const auto found = service->second.find(SlotOf(task));
-  if (found == service->second.end()) return false;
+  if (found == service->second.end()) return 0;
   History& history = found->second;
-  if (task.has_spec_version && task.spec_version != history.spec_version) return false;
-  const Duration window = ToDuration(policy.window());
-  if (window <= Duration::zero()) return history.total >= policy.max_attempts();
+  if (task.has_spec_version && task.spec_version != history.spec_version) return 0;
+  if (policy.window == Duration::zero()) return history.total;
   const WallTime until = base::BoundedTime(TaskTimestamp(task));
-  const WallTime from = until - window;
-  while (!history.times.empty() && history.times.front() <= from) history.times.pop_front();
-  if (history.times.size() < policy.max_attempts()) return false;
-  const auto inside = std::count_if(history.times.begin(), history.times.end(),
-                                    [until](WallTime time) { return time < until; });
-  return static_cast<std::uint64_t>(inside) >= policy.max_attempts();
+  while (!history.times.empty() && !policy.Counts(until - history.times.front()))
+    history.times.pop_front();
+  return static_cast<std::uint64_t>(
+      std::ranges::count_if(history.times, [until](WallTime time) { return time < until; }));
 }
 
 void RestartSupervisor::Record(const Task& replacement, WallTime when) {
-  const pb::RestartPolicy policy = PolicyOf(*replacement.spec);
-  if (policy.max_attempts() == 0) return;
+  const model::Restart policy = model::RestartOf(*replacement.spec);
+  if (policy.max_attempts == 0) return;
   History& history = history_[replacement.service_id][SlotOf(replacement)];
   if (replacement.has_spec_version && replacement.spec_version != history.spec_version) {
     history = {};
     history.spec_version = replacement.spec_version;
   }
   ++history.total;
-  if (ToDuration(policy.window()) > Duration::zero()) history.times.push_back(when);
+  if (policy.window > Duration::zero()) history.times.push_back(when);
 }
 
 void RestartSupervisor::StartLater(const std::string& service_id, const std::string& task_id,
@@ -278,7 +257,7 @@ void RestartSupervisor::StartLater(const std::string& service_id, const std::str
     delayed.old_task_id = old_task->id;
     delayed.old_node_id = old_task->node_id;
     delayed.until =
-        context_.SteadyNow() + stop_timeout_.value_or(base::StopTimeoutOf(*old_task->spec));
+        context_.SteadyNow() + stop_timeout_.value_or(model::StopTimeoutOf(*old_task->spec));
   }
   delayed.timer = context_.loop().After(delay, [this, task_id] { DelayOver(task_id); });
   delayed_[task_id] = std::move(delayed);
@@ -362,11 +341,11 @@ void RestartSupervisor::OnTask(const Event& event) {
 }
 
 void RestartSupervisor::OnNode(const Event& event) {
-  const auto& node = static_cast<const pb::Node&>(*event.object);
+  const auto& node = *event.As<pb::Node>();
   handovers_.OnNode(node);
   const bool lost =
       event.change == Change::kRemove || node.status().state() == pb::NodeStatus::DOWN;
-  if (!lost && !constraint::HasOutage(node.description())) return;
+  if (!lost && !conditions::HasOutage(node.description())) return;
   for (const std::string& task_id : waiting_for_node_.Of(node.id())) {
     if (lost || OldTaskStopped(delayed_.at(task_id))) Promote(task_id);
   }

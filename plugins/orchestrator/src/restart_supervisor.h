@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "handovers.h"
+#include "model/lifecycle.h"
 #include "service_queue.h"
 #include "swarm/component.h"
 #include "swarm/store.h"
@@ -96,7 +97,8 @@ class RestartSupervisor {
 
   // For a task that IsDraining. Returns false if it is to stop at once.
   bool PlanDrain(const TaskPtr& task, const View& view, std::vector<Replacement>& plan);
-  bool Exhausted(const Task& task, const pb::RestartPolicy& policy);
+  // Returns how many restarts of the slot still counted when the task ended.
+  std::uint64_t AttemptsBefore(const Task& task, const model::Restart& policy);
   // By value: they end the timer whose callback holds the original.
   void DelayOver(std::string task_id);
   void Promote(std::string task_id);

@@ -5,8 +5,10 @@
 #include <functional>
 #include <utility>
 
+#include "conditions/task_notes.h"
 #include "constraint/eligibility.h"
 #include "job_rules.h"
+#include "model/lifecycle.h"
 #include "slots/standbys.h"
 #include "succession.h"
 #include "swarm/times.h"
@@ -20,8 +22,7 @@ constexpr Duration kGraceAfterReturn = std::chrono::seconds(5);
 
 bool AnyReadyNode(const View& view, const std::function<bool(const pb::Node&)>& fits) {
   bool found = false;
-  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     found = node.status().state() == pb::NodeStatus::READY && fits(node);
     return !found;
   });
@@ -52,7 +53,7 @@ Status StandbyStep::Apply(Transaction& tx, const SharedParts& parts, TaskTime no
   if (kind == Kind::kEndKept) return RaiseDesired(tx, old->id, pb::SHUTDOWN);
   if (kind == Kind::kStart) return RaiseDesired(tx, standby_id, pb::RUNNING);
   auto task = RestartOf(*old, parts, standby_id, {old->slot, ""}, true, now, tx);
-  SetStandbyFor(old->id, task.get());
+  conditions::Set(conditions::SlotNote::kStandbyFor, old->id, task.get());
   return tx.CreateTask(std::move(task));
 }
 
@@ -97,8 +98,8 @@ StandbyStep::Kind StandbyRules::WithoutStandby(const Task& kept, const KeptSlot&
   if (!slot.failed || !HasRightVersion(*slot.failed, kept)) return kCreate;
   // Standbys may fail because of the outage itself, so their failures are counted separately from
   // the slot's restarts.
-  const std::uint64_t attempts = slot.failed->spec->restart().max_attempts();
-  const bool again = attempts == 0 || slot.failures <= attempts;
+  const bool again =
+      slot.failures == 0 || model::RestartOf(*slot.failed->spec).AllowsAnother(slot.failures - 1);
   const Duration delay = RestartSupervisor::DelayAfter(*slot.failed);
   return again && HasPassed(ToWallTime(slot.failed->updated_at), delay) ? kCreate : kNone;
 }
@@ -126,7 +127,7 @@ bool StandbyRules::HasRightVersion(const Task& standby, const Task& kept) const 
 
 bool StandbyRules::IsReplaceable(const Task& kept) {
   if (IsTerminal(kept.status.state)) return false;
-  if (IsOfJob(kept)) return IsOfThisRun(service_, kept) && !slots::NeverRestarts(*kept.spec);
+  if (IsOfJob(kept)) return IsOfThisRun(service_, kept) && !model::RestartOf(*kept.spec).never();
   return tools_.restarts.ShouldRestart(kept) && !HasSuccessor(view_, service_, kept);
 }
 

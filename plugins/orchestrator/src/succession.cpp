@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "automation/successor.h"
+#include "model/service.h"
 #include "service/up_to_date.h"
 #include "slots/handover.h"
 
@@ -84,11 +85,7 @@ std::shared_ptr<Task> RestartOf(const Task& last, const SharedParts& current, st
 bool KeepsHostnames(const pb::ServiceSpec& spec, const service_data::Catalog& data,
                     const Reader& reader) {
   // Check the mounts too, because the store has no record of a volume on a network share.
-  const auto is_data = [](const pb::Mount& mount) {
-    return mount.type() == pb::Mount::VOLUME && !mount.readonly();
-  };
-  return std::ranges::any_of(spec.task().container().mounts(), is_data) ||
-         data.HasData(spec, reader);
+  return model::Of(spec).WritesData() || data.HasData(spec, reader);
 }
 
 bool ServesUntil(const Task& old, const Task& next, const Reader& reader) {

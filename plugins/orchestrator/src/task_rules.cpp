@@ -6,9 +6,10 @@
 #include <tuple>
 #include <utility>
 
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
 #include "constraint/availability.h"
-#include "jobs/completion.h"
-#include "reasons/readiness.h"
+#include "model/service.h"
 #include "service/up_to_date.h"
 #include "slots/standbys.h"
 
@@ -61,8 +62,8 @@ Mode ModeOf(const pb::Service& service) {
 }
 
 pb::TaskState ServingState(const Task& task) {
-  return reasons::AwaitsPort(task.status.state, task.status.message) ? pb::STARTING
-                                                                     : task.status.state;
+  return conditions::AwaitsPort(task.status.state, task.status.message) ? pb::STARTING
+                                                                        : task.status.state;
 }
 
 bool IsUpdateUnfinished(const pb::Service& service) {
@@ -78,10 +79,8 @@ bool IsUpdateUnfinished(const pb::Service& service) {
 }
 
 bool HasDoneItsWork(const pb::Service& service, const Task& task) {
-  const bool runs_for_ever =
-      !task.spec->has_restart() || task.spec->restart().condition() == pb::RestartPolicy::ANY;
   return task.status.state == pb::COMPLETE &&
-         (!runs_for_ever || jobs::MayComplete(service.spec().annotations()));
+         !model::Service(service.spec(), *task.spec).restart().Follows(pb::COMPLETE);
 }
 
 SlotKey SlotOf(const Task& task) {
@@ -114,7 +113,8 @@ bool IsLost(const Task& task, const Reader& reader) {
 bool IsKept(const Task& task, const Reader& reader) {
   const pb::TaskState state = task.status.state;
   // Its node may have started it without the chance to say so.
-  const bool runs_once = task.desired_state > pb::READY && slots::NeverRestarts(*task.spec);
+  const bool runs_once = state < pb::STARTING && task.desired_state > pb::READY &&
+                         model::RestartOf(*task.spec).never();
   if (!IsWanted(task) || state < (runs_once ? pb::ASSIGNED : pb::STARTING) || IsTerminal(state) ||
       slots::IsStandby(task))
     return false;
@@ -214,32 +214,22 @@ Status RaiseDesired(Transaction& tx, std::string_view task_id, pb::TaskState des
   return tx.UpdateTask(std::move(changed));
 }
 
-void SetStandbyFor(const std::string& kept_id, Task* task) {
-  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
-  auto& labels = *extras->annotations.mutable_labels();
-  if (kept_id.empty()) {
-    labels.erase(slots::kStandbyLabel);
-  } else {
-    labels[slots::kStandbyLabel] = kept_id;
-  }
-  task->extras = std::move(extras);
-}
-
 Status PromoteStandby(Transaction& tx, const std::string& standby_id) {
   const TaskPtr standby = tx.GetTask(standby_id);
   if (!standby || !slots::IsStandby(*standby)) return Status::Ok();
   auto task = std::make_shared<Task>(*standby);
-  SetStandbyFor("", task.get());
+  conditions::Set(conditions::SlotNote::kStandbyFor, "", task.get());
   SWARM_RETURN_IF_ERROR(RaiseDesired(tx, slots::KeptTaskOf(*standby), pb::SHUTDOWN));
   return tx.UpdateTask(std::move(task));
 }
 
 ClusterPtr FindCluster(const Reader& reader) {
   ClusterPtr out;
-  (void)reader.FindMessages(Table::kCluster, By::All(), [&out](const MessagePtr& message) {
-    out = std::static_pointer_cast<const pb::Cluster>(message);
-    return false;
-  });
+  (void)reader.ForEach<pb::Cluster>(By::All(),
+                                    [&out](const std::shared_ptr<const pb::Cluster>& cluster) {
+                                      out = cluster;
+                                      return false;
+                                    });
   return out;
 }
 

@@ -132,8 +132,6 @@ std::shared_ptr<Task> NewTask(const SharedParts& parts, std::string id, std::str
 // Raises the desired state; a task that is gone, or wants that much already, stays as it is.
 Status RaiseDesired(Transaction& tx, std::string_view task_id, pb::TaskState desired);
 
-// An empty ID makes an ordinary task of it.
-void SetStandbyFor(const std::string& kept_id, Task* task);
 // Gives the slot to the standby, and ends the task that was kept.
 Status PromoteStandby(Transaction& tx, const std::string& standby_id);
 

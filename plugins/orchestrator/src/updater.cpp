@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/canonical_bytes.h"
-#include "jobs/completion.h"
-#include "reasons/node_shutdown.h"
-#include "reasons/readiness.h"
+#include "conditions/reboot.h"
+#include "conditions/task_status.h"
+#include "model/service.h"
 #include "slots/hostname.h"
 #include "slots/standbys.h"
 #include "succession.h"
@@ -24,14 +24,14 @@ constexpr Duration kDefaultMonitor = std::chrono::seconds(5);
 
 // Its node has waited long enough for that port. The task runs on, but the update has failed.
 bool StaysClosed(const Task& task) {
-  return reasons::AwaitsPort(task.status.state, task.status.err);
+  return conditions::AwaitsPort(task.status.state, task.status.err);
 }
 
 bool HasOutcome(const Task& task) { return ServingState(task) >= pb::RUNNING || StaysClosed(task); }
 
 // Its node was removed or shut down. The task will be given up, which is no failure.
 bool HasLostItsNode(const Task& task) {
-  return task.status.state == pb::ORPHANED || reasons::EndedWithNode(task);
+  return task.status.state == pb::ORPHANED || conditions::EndedInReboot(task);
 }
 
 bool HasHadNode(const Task& task) { return task.status.state >= pb::ASSIGNED; }
@@ -498,7 +498,7 @@ bool Updater::WaitsForSilentNode(const View& view, const Task& next) const {
     return FindsNoNode(next) && std::ranges::any_of(WantedIn(view, SlotOf(next)), is_kept);
   // SlotsOnTrial covers global services.
   if (next.slot == 0 || is_through_) return true;
-  bool cannot_move = slots::NeverRestarts(*next.spec);
+  bool cannot_move = model::RestartOf(*next.spec).never();
   (void)view.FindTasks(By::Slot(id_, next.slot), [&cannot_move](const TaskPtr& task) {
     cannot_move |= slots::IsStandby(*task) && FindsNoNode(*task);
     return !cannot_move;
@@ -685,8 +685,7 @@ void Updater::WorkerFree() {
 }
 
 void Updater::TaskEnded(const Task& task) {
-  if (task.status.state == pb::COMPLETE && jobs::MayComplete(service_->spec().annotations()))
-    return;
+  if (task.status.state == pb::COMPLETE && model::Of(*service_).Value(option::kMayComplete)) return;
   if (config_.failure_action() == pb::UpdateConfig::CONTINUE || failed_.contains(task.id)) return;
   const auto since = running_since_.find(task.id);
   if (since != running_since_.end() && tools_.context.SteadyNow() - since->second > monitor_)
@@ -718,7 +717,7 @@ void Updater::Pause(pb::UpdateStatus::UpdateState state, std::string message) {
 }
 
 void Updater::AllDone() {
-  if (reasons::EndsWhenHealthy(service_->spec().task(), config_))
+  if (model::EndsWhenHealthy(service_->spec().task(), config_))
     return Later(Duration::zero(), &Updater::MonitoringOver);
   const Duration longer = delay_ + Duration(std::chrono::seconds(1));
   Later(delay_ >= monitor_ ? longer : monitor_, &Updater::MonitoringOver);

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "reasons/readiness.h"
+#include "model/lifecycle.h"
 #include "updater.h"
 
 namespace swarm::orchestrator {
@@ -103,7 +103,7 @@ std::size_t Updater::SlotsOnTrial() {
 // Returns how long to wait after the first updated slot before going on. Without a health check, a
 // task that crashes at its start is briefly reported as running.
 Duration Updater::RestOfProbation() {
-  if (pending_.empty() || ToleratesFailures() || reasons::HasHealthCheck(service_->spec().task()))
+  if (pending_.empty() || ToleratesFailures() || model::HasHealthCheck(service_->spec().task()))
     return Duration::zero();
   const SteadyTime now = tools_.context.SteadyNow();
   if (!first_done_at_) first_done_at_ = now;

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "reasons/reasons.h"
+#include "conditions/task_status.h"
 #include "service/removed_objects.h"
 #include "swarm/times.h"
 #include "updater.h"
@@ -92,7 +92,7 @@ void Updater::TellWhoWaits() {
   }
   WriteOwn([text](pb::Service& service) {
     std::string& message = *service.mutable_update_status()->mutable_message();
-    message = reasons::WithWaitingTask(message, text);
+    message = conditions::WithWaitingTask(message, text);
     return Status::Ok();
   });
   if (!text.empty()) LookForWaitingLater();

@@ -6,8 +6,8 @@
 #include <string>
 #include <tuple>
 
+#include "conditions/task_status.h"
 #include "orchestrator_world.h"
-#include "reasons/readiness.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -143,7 +143,7 @@ TEST_F(UpdaterTest, StartFirstKeepsTheOldTaskUntilTheNewOneListensHoweverLate) {
     world_.sim().RunFor(60s);
     return std::pair(State(), world_.GetTask(old)->desired_state);
   };
-  const std::string closed = reasons::kClosedPortPrefix;
+  const std::string closed = conditions::TextOf(conditions::TaskReason::kClosedPort);
   EXPECT_EQ(report(closed, ""), std::pair(pb::UpdateStatus::UPDATING, pb::RUNNING));
   EXPECT_EQ(report(closed, closed), std::pair(pb::UpdateStatus::COMPLETED, pb::RUNNING));
   const auto index = world_.view()->index();

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/raft.pb.h"
+#include "swarmkit/v1/raft.calls.h"
 
 namespace swarm::raft {
 namespace {
@@ -59,11 +59,10 @@ void AddressFinder::AskNext() {
   CallOptions options;
   options.timeout = kResolveTimeout;
   Channel& asked = *channel;
-  CallUnary<pb::ResolveAddressResponse>(
-      asked, "/docker.swarmkit.v1.Raft/ResolveAddress", std::move(options), std::move(request),
-      [self = shared_from_this(), channel = std::move(channel)](auto reply) {
-        self->OnAnswer(reply.ok() ? (*reply)->addr() : std::string());
-      });
+  CallUnary(asked, pb::Raft::kResolveAddress, std::move(options), std::move(request),
+            [self = shared_from_this(), channel = std::move(channel)](auto reply) {
+              self->OnAnswer(reply.ok() ? (*reply)->addr() : std::string());
+            });
 }
 
 void AddressFinder::OnAnswer(std::string address) {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/health.pb.h"
+#include "swarmkit/v1/health.calls.h"
 
 namespace swarm::raft {
 
@@ -15,13 +15,12 @@ void CheckHealth(std::shared_ptr<Channel> channel, Duration timeout, Function<vo
   CallOptions options;
   options.timeout = timeout;
   Channel& used = *channel;
-  CallUnary<pb::HealthCheckResponse>(
-      used, "/docker.swarmkit.v1.Health/Check", std::move(options), std::move(request),
-      [channel = std::move(channel), done = std::move(done)](auto reply) mutable {
-        if (!reply.ok()) return done(reply.status());
-        if ((*reply)->status() == pb::HealthCheckResponse::SERVING) return done(Status::Ok());
-        done(Status(Code::kUnknown, "health check returned status NOT_SERVING"));
-      });
+  CallUnary(used, pb::Health::kCheck, std::move(options), std::move(request),
+            [channel = std::move(channel), done = std::move(done)](auto reply) mutable {
+              if (!reply.ok()) return done(reply.status());
+              if ((*reply)->status() == pb::HealthCheckResponse::SERVING) return done(Status::Ok());
+              done(Status(Code::kUnknown, "health check returned status NOT_SERVING"));
+            });
 }
 
 }  // namespace swarm::raft

@@ -5,7 +5,8 @@
 
 #include "swarm/rpc_typed.h"
 #include "swarm/store_errors.h"
-#include "swarmkit/v1/health.pb.h"
+#include "swarmkit/v1/health.calls.h"
+#include "swarmkit/v1/raft.calls.h"
 
 namespace swarm::raft {
 namespace {
@@ -63,7 +64,7 @@ Status Joining::Begin(Router* router, std::shared_ptr<Channel> manager,
                       const std::string& own_address, Done done) {
   std::unique_ptr<Registration> health;
   if (router != nullptr) {
-    SWARM_ASSIGN_OR_RETURN(health, router->Register("/docker.swarmkit.v1.Health/Check", Healthy()));
+    SWARM_ASSIGN_OR_RETURN(health, router->Register(pb::Health::kCheck.path, Healthy()));
   }
   {
     const std::lock_guard lock(mutex_);
@@ -75,18 +76,17 @@ Status Joining::Begin(Router* router, std::shared_ptr<Channel> manager,
   request.set_addr(own_address);
   CallOptions options;
   options.timeout = kJoinTimeout;
-  auto call = CallUnary<pb::JoinResponse>(*manager, "/docker.swarmkit.v1.RaftMembership/Join",
-                                          std::move(options), std::move(request),
-                                          [self = shared_from_this()](auto reply) {
-                                            Done done;
-                                            {
-                                              const std::lock_guard lock(self->mutex_);
-                                              done = std::exchange(self->done_, nullptr);
-                                            }
-                                            if (!done) return;
-                                            if (!reply.ok()) return done(reply.status());
-                                            done(**reply);
-                                          });
+  auto call = CallUnary(*manager, pb::RaftMembership::kJoin, std::move(options), std::move(request),
+                        [self = shared_from_this()](auto reply) {
+                          Done done;
+                          {
+                            const std::lock_guard lock(self->mutex_);
+                            done = std::exchange(self->done_, nullptr);
+                          }
+                          if (!done) return;
+                          if (!reply.ok()) return done(reply.status());
+                          done(**reply);
+                        });
   const std::lock_guard lock(mutex_);
   call_ = std::move(call);
   return Status::Ok();

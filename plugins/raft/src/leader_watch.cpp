@@ -6,12 +6,12 @@
 #include "health_check.h"
 #include "swarm/backoff.h"
 #include "swarm/bind.h"
+#include "swarmkit/v1/raft.calls.h"
 
 namespace swarm::raft {
 namespace {
 
 // The leader keeps this call open until the caller sends a message. LeaderWatch never sends one.
-constexpr char kWatchedCall[] = "/docker.swarmkit.v1.Raft/StreamRaftMessage";
 constexpr Duration kWatchCheckTimeout = std::chrono::seconds(2);
 // The minimum time between two successful connections.
 constexpr Duration kShortestWatch = std::chrono::milliseconds(100);
@@ -86,7 +86,7 @@ void LeaderWatch::OnChecked(const Status& health) {
   }
   suspicions_ = 0;
   failures_ = 0;
-  call_ = channel_->Open(kWatchedCall, {});
+  call_ = channel_->Open(pb::Raft::kStreamRaftMessage.path, {});
   call_->Read(WhileOpen([this, earliest = clock_.SteadyNow() + kShortestWatch](const auto&) {
     ConnectAfter(earliest - clock_.SteadyNow());
   }));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/managers.calls.h"
 
 namespace swarm::raft {
 namespace {
@@ -23,11 +24,11 @@ void IdentifyLog(const PeerParts& parts, const std::string& address,
   if (!channel.ok()) return done(channel.status());
   CallOptions options;
   options.timeout = std::chrono::seconds(3);
-  CallUnary<LogIdentity>(**channel, kIdentifyLog, std::move(options),
-                         swarmd::v1::IdentifyLogRequest(),
-                         [held = *channel, done = std::move(done)](const auto& reply) mutable {
-                           reply.ok() ? done(**reply) : done(reply.status());
-                         });
+  CallUnary(**channel, swarmd::v1::Managers::kIdentifyLog, std::move(options),
+            swarmd::v1::IdentifyLogRequest(),
+            [held = *channel, done = std::move(done)](const auto& reply) mutable {
+              reply.ok() ? done(**reply) : done(reply.status());
+            });
 }
 
 Result<LogIdentity> DescribeLog(const MemberTable& table, const std::string& caller_node) {

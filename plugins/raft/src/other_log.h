@@ -15,7 +15,6 @@
 
 namespace swarm::raft {
 
-inline constexpr std::string_view kIdentifyLog = "/swarmd.v1.Managers/IdentifyLog";
 using LogIdentity = swarmd::v1::IdentifyLogResponse;
 
 // Asks the manager at `address` which log it has. Calls `done` on any thread, within seconds.

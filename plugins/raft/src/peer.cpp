@@ -7,16 +7,13 @@
 #include "health_check.h"
 #include "other_log.h"
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/raft.pb.h"
+#include "swarmkit/v1/raft.calls.h"
 #include "wire.h"
 
 namespace swarm::raft {
 namespace {
 
 namespace pb = ::docker::swarmkit::v1;
-
-constexpr std::string_view kProcess = "/docker.swarmkit.v1.Raft/ProcessRaftMessage";
-constexpr std::string_view kStream = "/docker.swarmkit.v1.Raft/StreamRaftMessage";
 
 // As SwarmKit's managers have it.
 constexpr Duration kSendTimeout = std::chrono::seconds(2);
@@ -77,7 +74,7 @@ class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
   SnapshotStream(std::shared_ptr<Channel> channel, const Clock& clock, const Message& message,
                  Function<void(Status)> done)
       : channel_(std::move(channel)),
-        stream_(channel_->Open(kStream, {})),
+        stream_(channel_->Open(pb::Raft::kStreamRaftMessage.path, {})),
         clock_(clock),
         pieces_(message),
         done_(std::move(done)) {}
@@ -118,11 +115,10 @@ class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
     *request.mutable_message() = pieces_.Whole();
     CallOptions options;
     options.timeout = kWholeTimeout;
-    CallUnary<pb::ProcessRaftMessageResponse>(
-        *channel_, kProcess, std::move(options), std::move(request),
-        [done = std::exchange(done_, nullptr)](auto reply) mutable {
-          if (done) done(reply.ok() ? Status::Ok() : reply.status());
-        });
+    CallUnary(*channel_, pb::Raft::kProcessRaftMessage, std::move(options), std::move(request),
+              [done = std::exchange(done_, nullptr)](auto reply) mutable {
+                if (done) done(reply.ok() ? Status::Ok() : reply.status());
+              });
   }
 
   const std::shared_ptr<Channel> channel_;
@@ -237,11 +233,10 @@ void Peer::SendUnary(const std::shared_ptr<Channel>& channel, Message message) {
   *request.mutable_message() = ToWire(message);
   CallOptions options;
   options.timeout = kSendTimeout;
-  CallUnary<pb::ProcessRaftMessageResponse>(
-      *channel, kProcess, std::move(options), std::move(request),
-      [self = shared_from_this()](auto reply) {
-        self->OnSent(reply.ok() ? Status::Ok() : reply.status());
-      });
+  CallUnary(*channel, pb::Raft::kProcessRaftMessage, std::move(options), std::move(request),
+            [self = shared_from_this()](auto reply) {
+              self->OnSent(reply.ok() ? Status::Ok() : reply.status());
+            });
 }
 
 // Another manager at the member's address may be the only one left that can tell this manager of
@@ -262,11 +257,11 @@ void Peer::AskWhoeverIsThere(const Message& message) {
   *request.mutable_message() = ToWire(message);
   CallOptions options;
   options.timeout = kSendTimeout;
-  CallUnary<pb::ProcessRaftMessageResponse>(
-      **channel, kProcess, std::move(options), std::move(request),
-      [self = shared_from_this(), held = *channel](const auto& reply) {
-        if (SaysRemoved(reply.status()) || IsOtherLog(reply.status())) self->Tell(reply.status());
-      });
+  CallUnary(**channel, pb::Raft::kProcessRaftMessage, std::move(options), std::move(request),
+            [self = shared_from_this(), held = *channel](const auto& reply) {
+              if (SaysRemoved(reply.status()) || IsOtherLog(reply.status()))
+                self->Tell(reply.status());
+            });
 }
 
 // [mutex_]

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "consensus/timing_label.h"
+#include "conditions/cluster_notes.h"
 
 namespace swarm::raft {
 namespace {
@@ -20,14 +20,11 @@ int TicksIn(Duration time, Duration tick) {
 }  // namespace
 
 std::string_view NameOf(Profile profile) {
-  return profile == Profile::kFast ? consensus::kTimingFast : consensus::kTimingCompatible;
+  return profile == Profile::kFast ? "fast" : "compatible";
 }
 
 Profile ProfileOf(const pb::Cluster& cluster) {
-  const auto& labels = cluster.spec().annotations().labels();
-  const auto label = labels.find(std::string(consensus::kTimingLabel));
-  const bool fast = label != labels.end() && label->second == consensus::kTimingFast;
-  return fast ? Profile::kFast : Profile::kCompatible;
+  return conditions::HasFastElections(cluster) ? Profile::kFast : Profile::kCompatible;
 }
 
 Ticks::Ticks(const MemberOptions& options) {

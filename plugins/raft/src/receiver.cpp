@@ -7,6 +7,8 @@
 #include "health_check.h"
 #include "other_log.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/managers.calls.h"
+#include "swarmkit/v1/raft.calls.h"
 #include "swarmkit/v1/snapshot.pb.h"
 #include "wal/wire.h"
 #include "wire.h"
@@ -166,26 +168,27 @@ void Receiver::Stop() {
 
 Status Receiver::Register(Router& router) {
   const std::weak_ptr<Receiver> weak = weak_from_this();
-  const auto add = [&](std::string_view method, auto handler) -> Status {
-    SWARM_ASSIGN_OR_RETURN(auto registration, router.Register(method, std::move(handler)));
-    registrations_.push_back(std::move(registration));
+  const auto keep = [this](Result<std::unique_ptr<Registration>> made) -> Status {
+    SWARM_ASSIGN_OR_RETURN(registrations_.emplace_back(), std::move(made));
     return Status::Ok();
   };
+  const auto add = [&](auto method, auto serve) {
+    return keep(RegisterMethod(router, method, std::move(serve)));
+  };
   SWARM_RETURN_IF_ERROR(
-      add("/docker.swarmkit.v1.Raft/ProcessRaftMessage",
-          MakeUnaryHandler<pb::ProcessRaftMessageRequest>(
-              [weak](const CallContextPtr& context, const auto& request, UnaryReply reply) {
-                auto self = weak.lock();
-                if (!self) return;
-                auto done = ReplyWith<pb::ProcessRaftMessageResponse>(std::move(reply));
-                if (!request->has_message()) return done(Status::Ok());
-                self->Process(*context, request->message(), std::move(done));
-              })));
-  SWARM_RETURN_IF_ERROR(add("/docker.swarmkit.v1.Raft/StreamRaftMessage",
-                            std::shared_ptr<StreamHandler>(std::make_shared<StreamOfRaft>(weak))));
-  SWARM_RETURN_IF_ERROR(add(
-      "/docker.swarmkit.v1.Raft/ResolveAddress",
-      MakeUnaryHandler<pb::ResolveAddressRequest>(
+      add(pb::Raft::kProcessRaftMessage,
+          [weak](const CallContextPtr& context, const auto& request, UnaryReply reply) {
+            auto self = weak.lock();
+            if (!self) return;
+            auto done = ReplyWith<pb::ProcessRaftMessageResponse>(std::move(reply));
+            if (!request->has_message()) return done(Status::Ok());
+            self->Process(*context, request->message(), std::move(done));
+          }));
+  SWARM_RETURN_IF_ERROR(
+      keep(router.Register(pb::Raft::kStreamRaftMessage.path,
+                           std::shared_ptr<StreamHandler>(std::make_shared<StreamOfRaft>(weak)))));
+  SWARM_RETURN_IF_ERROR(
+      add(pb::Raft::kResolveAddress,
           [weak](const CallContextPtr&, const auto& request, UnaryReply reply) {
             auto self = weak.lock();
             if (!self) return;
@@ -200,17 +203,16 @@ Status Receiver::Register(Router& router) {
                                   "member " + base::FormatHex(request->raft_id()) + " not found"));
             }
             reply(::swarm::Payload::Of(std::move(response)));
-          })));
-  SWARM_RETURN_IF_ERROR(add(
-      kGetTiming, MakeUnaryHandler<swarmd::v1::GetTimingRequest>(
-                      [weak](const CallContextPtr&, const auto&, UnaryReply reply) {
-                        auto self = weak.lock();
-                        if (!self) return;
-                        const Driver& driver = *self->driver_;
-                        reply(::swarm::Payload::Of(TellTiming(driver.profile(), driver.options())));
-                      })));
+          }));
   SWARM_RETURN_IF_ERROR(
-      add(kIdentifyLog, MakeUnaryHandler<swarmd::v1::IdentifyLogRequest>(
+      add(swarmd::v1::Managers::kGetTiming,
+          [weak](const CallContextPtr&, const auto&, UnaryReply reply) {
+            auto self = weak.lock();
+            if (!self) return;
+            const Driver& driver = *self->driver_;
+            reply(::swarm::Payload::Of(TellTiming(driver.profile(), driver.options())));
+          }));
+  SWARM_RETURN_IF_ERROR(add(swarmd::v1::Managers::kIdentifyLog,
                             [weak](const CallContextPtr& context, const auto&, UnaryReply reply) {
                               auto self = weak.lock();
                               if (!self || !context->caller()) return;
@@ -218,34 +220,31 @@ Status Receiver::Register(Router& router) {
                                   DescribeLog(self->driver_->table(), context->caller()->node_id);
                               if (!log.ok()) return reply(log.status());
                               reply(::swarm::Payload::Of(*std::move(log)));
-                            })));
-  SWARM_RETURN_IF_ERROR(
-      add("/docker.swarmkit.v1.RaftMembership/Join",
-          MakeUnaryHandler<pb::JoinRequest>([weak](const CallContextPtr& context,
-                                                   const auto& request, UnaryReply reply) {
-            auto self = weak.lock();
-            if (!self) return;
-            if (!context->caller()) {
-              return reply(Status(Code::kPermissionDenied, "no client certificates in request"));
-            }
-            self->membership_->Join(
-                context->caller()->node_id, context->remote_address(), request->addr(),
-                [reply = std::move(reply)](Result<pb::JoinResponse> joined) mutable {
-                  if (!joined.ok()) return reply(joined.status());
-                  reply(::swarm::Payload::Of(*std::move(joined)));
-                });
-          })));
-  return add("/docker.swarmkit.v1.RaftMembership/Leave",
-             MakeUnaryHandler<pb::LeaveRequest>(
-                 [weak](const CallContextPtr&, const auto& request, UnaryReply reply) {
-                   auto self = weak.lock();
-                   if (!self) return;
-                   if (!request->has_node()) {
-                     return reply(Status(Code::kInvalidArgument, "no node information provided"));
-                   }
-                   self->membership_->Remove(RaftId(request->node().raft_id()),
-                                             ReplyWith<pb::LeaveResponse>(std::move(reply)));
-                 }));
+                            }));
+  SWARM_RETURN_IF_ERROR(add(pb::RaftMembership::kJoin, [weak](const CallContextPtr& context,
+                                                              const auto& request,
+                                                              UnaryReply reply) {
+    auto self = weak.lock();
+    if (!self) return;
+    if (!context->caller()) {
+      return reply(Status(Code::kPermissionDenied, "no client certificates in request"));
+    }
+    self->membership_->Join(context->caller()->node_id, context->remote_address(), request->addr(),
+                            [reply = std::move(reply)](Result<pb::JoinResponse> joined) mutable {
+                              if (!joined.ok()) return reply(joined.status());
+                              reply(::swarm::Payload::Of(*std::move(joined)));
+                            });
+  }));
+  return add(pb::RaftMembership::kLeave,
+             [weak](const CallContextPtr&, const auto& request, UnaryReply reply) {
+               auto self = weak.lock();
+               if (!self) return;
+               if (!request->has_node()) {
+                 return reply(Status(Code::kInvalidArgument, "no node information provided"));
+               }
+               self->membership_->Remove(RaftId(request->node().raft_id()),
+                                         ReplyWith<pb::LeaveResponse>(std::move(reply)));
+             });
 }
 
 void Receiver::Process(const CallContext& context, raftpb::Message wire,

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/managers.calls.h"
 
 namespace swarm::raft {
 namespace {
@@ -30,9 +31,11 @@ void AskTiming(std::shared_ptr<Channel> channel, Function<void(TimingAnswer)> do
   CallOptions options;
   options.timeout = kTimeout;
   Channel& used = *channel;
-  CallUnary<Response>(used, kGetTiming, std::move(options), swarmd::v1::GetTimingRequest(),
-                      [channel = std::move(channel), done = std::move(done)](
-                          const auto& reply) mutable { done(Understand(reply)); });
+  CallUnary(used, swarmd::v1::Managers::kGetTiming, std::move(options),
+            swarmd::v1::GetTimingRequest(),
+            [channel = std::move(channel), done = std::move(done)](const auto& reply) mutable {
+              done(Understand(reply));
+            });
 }
 
 Response TellTiming(const ProfileStatus& status, const MemberOptions& options) {

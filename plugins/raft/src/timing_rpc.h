@@ -13,8 +13,6 @@
 
 namespace swarm::raft {
 
-inline constexpr std::string_view kGetTiming = "/swarmd.v1.Managers/GetTiming";
-
 enum class Make : std::uint8_t {
   kSilent,   // no answer, so it may be anything
   kForeign,  // SwarmKit's, or a Docker Engine

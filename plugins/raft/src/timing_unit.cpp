@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/cluster_name.h"
-#include "consensus/timing_label.h"
+#include "conditions/cluster_notes.h"
 
 namespace swarm::raft {
 
@@ -13,8 +13,7 @@ Status WriteProfile(Transaction& transaction, Profile profile) {
                          transaction.Find<pb::Cluster>(By::Name(base::kClusterName)));
   if (found.empty() || ProfileOf(*found.front()) == profile) return Status::Ok();
   auto cluster = std::make_shared<pb::Cluster>(*found.front());
-  auto& labels = *cluster->mutable_spec()->mutable_annotations()->mutable_labels();
-  labels[std::string(consensus::kTimingLabel)] = std::string(NameOf(profile));
+  conditions::SetFastElections(profile == Profile::kFast, cluster.get());
   return transaction.Update(std::move(cluster));
 }
 

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "cluster_object.h"
-#include "consensus/timing_label.h"
 #include "fakes/reference_store.h"
 #include "profile.h"
 #include "profile_plan.h"
@@ -25,7 +24,7 @@ pb::Cluster Labelled(const std::string& value) {
   annotations.set_name("default");
   (*annotations.mutable_labels())["mine"] = "kept";
   if (!value.empty()) {
-    (*annotations.mutable_labels())[std::string(consensus::kTimingLabel)] = value;
+    (*annotations.mutable_labels())["swarm.raft.timing"] = value;
   }
   return cluster;
 }

@@ -9,7 +9,7 @@
 
 #include "automation/successor.h"
 #include "automation/update_state.h"
-#include "reasons/readiness.h"
+#include "conditions/task_status.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
 
@@ -125,7 +125,8 @@ Step Move::Arrive(const View& view, WallTime wall, SteadyTime now) {
   const pb::TaskState enough = pace_.start_first ? pb::RUNNING : pb::READY;
   // Also wait until the new task listens on the port to which its domain leads. Until then only the
   // old task can serve.
-  if (next->status.state < enough || reasons::AwaitsPort(next->status.state, next->status.message))
+  if (next->status.state < enough ||
+      conditions::AwaitsPort(next->status.state, next->status.message))
     return {};
   phase_after_step_ = pace_.start_first ? Phase::kWatching : Phase::kStopping;
   Step step;

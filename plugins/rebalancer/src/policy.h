@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "swarm/runtime.h"
 #include "swarm/status.h"
@@ -11,8 +10,6 @@
 namespace swarm::rebalancer {
 
 namespace pb = ::docker::swarmkit::v1;
-
-inline constexpr std::string_view kPrefix = "swarm.rebalance";
 
 // Validates the service's `swarm.rebalance` label.
 Status CheckLabels(const pb::ServiceSpec& spec);

@@ -6,7 +6,7 @@
 
 #include "automation/successor.h"
 #include "base/task_times.h"
-#include "project/labels.h"
+#include "model/service.h"
 
 namespace swarm::rebalancer {
 namespace {
@@ -40,10 +40,8 @@ Rebalancer::Rebalancer(ComponentContext& context, Options options)
 
 void Rebalancer::AfterScan(const View& view) {
   const SteadyTime now = context_.SteadyNow();
-  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     if (AcceptsTasks(node)) accepting_since_[node.id()] = now;
-    return true;
   });
   next_move_ = now + options_.steady;
   KeepTickingFor(options_.steady);
@@ -66,7 +64,7 @@ void Rebalancer::Follow(const Commit& commit) {
 }
 
 void Rebalancer::OnNode(const Event& event) {
-  const auto& node = static_cast<const pb::Node&>(*event.object);
+  const auto& node = *event.As<pb::Node>();
   const bool open = event.change != Change::kRemove && AcceptsTasks(node);
   const bool changed = open ? accepting_since_.try_emplace(node.id(), context_.SteadyNow()).second
                             : accepting_since_.erase(node.id()) > 0;
@@ -106,18 +104,15 @@ void Rebalancer::Tick() {
 }
 
 bool Rebalancer::IsEnabledFor(const pb::Service& service) const {
-  return !options_.only_labelled ||
-         service.spec().annotations().labels().contains(std::string(kPrefix));
+  return !options_.only_labelled || model::Of(service).Has(option::kRebalance);
 }
 
 void Rebalancer::BeginSearch() {
   search_ = std::make_unique<Search>();
   search_->view = context_.Read();
-  (void)search_->view->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
-    if (IsEnabledFor(service) || project::HasNodeLabel(service.spec()))
+  (void)search_->view->ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
+    if (IsEnabledFor(service) || model::Of(service).Has(option::kProjectNode))
       search_->services.push_back(service.id());
-    return true;
   });
   if (!search_->services.empty()) {
     search_->leaving = WithFailing(Leaving(), *search_->view);

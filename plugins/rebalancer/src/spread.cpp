@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "conditions/placement.h"
+#include "conditions/faults.h"
 #include "constraint/eligibility.h"
 #include "constraint/spread.h"
 
@@ -223,10 +223,8 @@ class Places {
 }  // namespace
 
 void LoadTable::SetNodes(const Reader& reader) {
-  (void)reader.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    auto node = std::static_pointer_cast<const pb::Node>(message);
+  (void)reader.ForEach<pb::Node>(By::All(), [this](const std::shared_ptr<const pb::Node>& node) {
     nodes_[node->id()] = node;
-    return true;
   });
 }
 
@@ -239,7 +237,7 @@ void LoadTable::OnEvent(const Event& event) {
     if (event.change != Change::kRemove) Count(*event.task, 1);
     if (event.change == Change::kRemove && !event.old_task) Count(*event.task, -1);
   } else if (event.table == Table::kNode) {
-    auto node = std::static_pointer_cast<const pb::Node>(event.object);
+    auto node = event.Shared<pb::Node>();
     if (event.change == Change::kRemove) {
       nodes_.erase(node->id());
     } else {

@@ -1,14 +1,15 @@
 #include "authors.h"
 
 #include "kit/caller.h"
-#include "specs.h"
+#include "model/service.h"
 
 namespace swarm::releases {
 
 Status Authors::Check(const ServiceRequest& request) noexcept {
   // The map needs a limit, because Take is never called for a request that is refused later.
   constexpr std::size_t kMostRequests = 64;
-  if (request.caller == nullptr || StackOf(request.spec).empty()) return Status::Ok();
+  if (request.caller == nullptr || model::Of(request.spec).deployed_stack().empty())
+    return Status::Ok();
   const std::lock_guard lock(mutex_);
   if (requests_.size() == kMostRequests) requests_.clear();
   requests_[request.spec.annotations().name()] = {access::CallerOf(*request.caller).Text(),

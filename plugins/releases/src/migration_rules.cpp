@@ -6,11 +6,9 @@
 #include <set>
 
 #include "base/canonical_bytes.h"
-#include "jobs/scheduled.h"
+#include "model/service.h"
 #include "rollout/migrations.h"
 #include "service/server.h"
-#include "service_data/labels.h"
-#include "slots/standbys.h"
 #include "stack_state.h"
 #include "swarm/times.h"
 #include "task_counts/tally.h"
@@ -39,29 +37,30 @@ const api::Release* RollbackThatUndid(const rollout::Releases& releases, const s
 
 // Returns whether the cluster records the volume's copies, so that a volume without a record is
 // new.
-bool IsRecordedVolume(const pb::Mount& mount) {
-  const pb::Driver& driver = mount.volume_options().driver_config();
-  return mount.type() == pb::Mount::VOLUME && !mount.readonly() && !mount.source().empty() &&
-         !mount.source().contains("{{") && driver.options().empty() &&
-         (driver.name().empty() || driver.name() == "local");
+bool IsRecordedVolume(const model::Mount& mount) {
+  return mount.Is(model::Mount::Kind::kVolume) && mount.IsPlainVolume() && mount.writable() &&
+         !mount.templated();
+}
+
+bool IsMigrationStep(const api::ReleasePlan::Step& step) {
+  return model::Of(step.spec()).RunsOnce();
 }
 
 // Returns whether the step starts its service on a new volume in place of earlier data. A volume at
 // an additional path, such as one for logs, replaces nothing. `stored` is null for a new service.
 bool StartsEmpty(const api::ReleasePlan::Step& step, const pb::Service* stored,
                  const service_data::Catalog& data, const Reader& store) {
-  const pb::ServiceSpec& spec = step.spec();
+  const model::Service service = model::Of(step.spec());
   const auto is_stopped = [](const pb::ServiceSpec& one) {
     return one.has_replicated() && one.replicated().replicas() == 0;
   };
-  if (!rollout::ChangesService(step) || is_stopped(spec) || service_data::IsDisposable(spec))
+  if (!rollout::ChangesService(step) || is_stopped(step.spec()) || service.IsDisposable())
     return false;
-  return std::ranges::any_of(spec.task().container().mounts(), [&](const pb::Mount& mount) {
+  return std::ranges::any_of(service.Mounts(), [&](const model::Mount& mount) {
     if (!IsRecordedVolume(mount) || data.HasVolume(mount.source(), store)) return false;
     if (stored == nullptr) return true;
-    const auto& before = stored->spec().task().container().mounts();
-    const auto old = std::ranges::find(before, mount.target(), &pb::Mount::target);
-    if (old != before.end()) return old->source() != mount.source() || is_stopped(stored->spec());
+    if (const auto old = model::Of(*stored).MountAt(mount.target()))
+      return old->source() != mount.source() || is_stopped(stored->spec());
     return data.HasAnonymousVolume(NameOf(step), mount.target(), store);
   });
 }
@@ -71,7 +70,7 @@ bool StartsEmpty(const api::ReleasePlan::Step& step, const pb::Service* stored,
 void RedoUndoneMigrations(const Recorder& recorder, const service_data::Catalog& data,
                           const Reader& store, api::ReleasePlan* plan,
                           std::vector<std::string>* warnings) {
-  if (std::ranges::none_of(plan->steps(), jobs::RunsOnce, &api::ReleasePlan::Step::spec)) return;
+  if (std::ranges::none_of(plan->steps(), IsMigrationStep)) return;
   const rollout::MigrationNeeds needs = rollout::DirectNeedsOf(*plan);
   const rollout::Releases releases = ReleasesOf(recorder, store);
   std::set<std::string> emptied;
@@ -85,7 +84,7 @@ void RedoUndoneMigrations(const Recorder& recorder, const service_data::Catalog&
   for (api::ReleasePlan::Step& step : *plan->mutable_steps()) {
     const std::string& name = NameOf(step);
     const auto job = recorder.services().find(name);
-    if (step.action() != api::ReleasePlan::NONE || !jobs::RunsOnce(step.spec()) ||
+    if (step.action() != api::ReleasePlan::NONE || !IsMigrationStep(step) ||
         job == recorder.services().end())
       continue;
     if (std::ranges::any_of(rollout::WithNeeds({name}, needs), is_emptied)) {
@@ -113,9 +112,8 @@ void RedoUndoneMigrations(const Recorder& recorder, const service_data::Catalog&
 // Returns whether the service has a live task, is never restarted, and is neither a job nor looks
 // like a server. This is a heuristic: only the user knows whether the task will exit by itself.
 bool MayBeRunningMigration(const pb::Service& service, const Reader& store) {
-  const pb::ServiceSpec& spec = service.spec();
-  if (services::LooksLikeServer(spec) || task_counts::IsJob(spec) ||
-      !slots::NeverRestarts(spec.task()))
+  const model::Service workload = model::Of(service);
+  if (services::LooksLikeServer(service.spec()) || workload.IsJob() || !workload.restart().never())
     return false;
   bool runs = false;
   (void)store.FindTasks(By::Service(service.id()), [&runs](const TaskPtr& task) {
@@ -143,7 +141,7 @@ bool EndsTasksOf(const pb::Service& service, const api::ReleasePlan& plan) {
            std::ranges::count(plan.orphans(), service.id(), &api::ReleasePlan::Stored::id) > 0;
   // If the plan turns the service into a migration, it waits for the service's tasks instead of
   // ending them.
-  if (jobs::RunsOnce(step->spec())) return false;
+  if (IsMigrationStep(*step)) return false;
   return step->action() == api::ReleasePlan::REPLACE ||
          (step->action() == api::ReleasePlan::UPDATE &&
           base::CanonicalBytes(step->spec().task()) != base::CanonicalBytes(service.spec().task()));

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/canonical_bytes.h"
-#include "jobs/scheduled.h"
+#include "model/service.h"
 #include "rollout/equivalence.h"
 #include "swarm/times.h"
 
@@ -129,7 +129,7 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
   if (TakeAnnounced(name, !service, user)) return Record(name, service, now);
   if (service && known != nullptr && !known->rolled_back() &&
       SameVersion(service->spec(), known->spec())) {
-    if (restarts && !known->image_digest().empty() && !task_counts::IsJob(service->spec())) {
+    if (restarts && !known->image_digest().empty() && !model::Of(*service).IsJob()) {
       restarted_by_[name] = user;
     }
     known->set_id(service->id());
@@ -177,7 +177,7 @@ void Recorder::Record(const std::string& name, const ServicePtr& service, WallTi
     recorded.set_changed(true);
     recorded.set_was_failing(was_failing);
     // Any write runs a job again, with the image that its tag points to by then.
-    if (task_counts::IsJob(service->spec())) recorded.clear_image_digest();
+    if (model::Of(*service).IsJob()) recorded.clear_image_digest();
   } else {
     newest_.mutable_services()->erase(name);
   }
@@ -284,7 +284,7 @@ void Recorder::AddPins(const std::map<std::string, std::string>& pins, WallTime 
     const bool was_restarted = restarts != recorded.spec().task().force_update();
     if (pin->second == recorded.image_digest() && !was_restarted) continue;
     if (was_restarted && !recorded.image_digest().empty() &&
-        pin->second != recorded.image_digest() && !task_counts::IsJob(recorded.spec())) {
+        pin->second != recorded.image_digest() && !model::Of(recorded.spec()).IsJob()) {
       renewed.insert(*pin);
       continue;
     }
@@ -374,11 +374,11 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
       recorded.clear_was_failing();
       unsaved_ = true;
     }
-    const bool job = task_counts::IsJob(service->spec());
+    const bool job = model::Of(*service).IsJob();
     // Skip a job that this release did not run: the outcome of its last run says nothing about this
     // release.
     if (ignored.contains(name) || recorded.was_failing() || (job && !recorded.changed()) ||
-        jobs::RunsOnlyOnSchedule(service->spec()))
+        model::Of(*service).RunsOnlyOnSchedule())
       continue;
     const bool is_under_way =
         state == State::kUpdating || state == State::kStarting || (job && state == State::kRunning);

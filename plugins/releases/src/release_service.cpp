@@ -8,9 +8,11 @@
 
 #include "fields/secret_fields.h"
 #include "kit/caller.h"
+#include "model/service.h"
 #include "records.h"
 #include "service/image_pins.h"
 #include "service/releases.h"
+#include "swarmd/v1/releases.calls.h"
 #include "versions.h"
 
 namespace swarm::releases {
@@ -66,17 +68,16 @@ ReleaseService::ReleaseService(ComponentContext& context, InstanceContext& host,
                             return RecorderOf(stack);
                           },
                           verdicts_, keep_}),
-      methods_(context, host.router(), "swarmd.v1.Releases") {}
+      methods_(context, host.router()) {}
 
 void ReleaseService::Begin(const ViewPtr& view) {
   std::map<std::string, std::map<std::string, ServicePtr>> stacks;
   for (const std::string& stack : RecordedStacks(*view)) stacks.try_emplace(stack);
-  (void)view->FindMessages(Table::kService, By::All(), [&stacks](const MessagePtr& message) {
-    const auto service = std::static_pointer_cast<const pb::Service>(message);
-    const std::string stack = StackOf(service->spec());
-    if (!stack.empty()) stacks[stack][service->spec().annotations().name()] = service;
-    return true;
-  });
+  (void)view->ForEach<pb::Service>(
+      By::All(), [&stacks](const std::shared_ptr<const pb::Service>& service) {
+        const std::string& stack = model::Of(*service).deployed_stack();
+        if (!stack.empty()) stacks[stack][service->spec().annotations().name()] = service;
+      });
   for (auto& [stack, members] : stacks) {
     std::vector<api::Release> stored = ReadReleases(*view, stack);
     if (stored.empty()) stored.emplace_back().set_stack(stack);
@@ -89,28 +90,27 @@ void ReleaseService::Begin(const ViewPtr& view) {
                     [](const Status&) {});
   }
   rollouts_.Begin(*view);
-  methods_.Add("ApplyRelease", &rollouts_, &Rollouts::Apply);
-  methods_.Add("WatchRelease", &rollouts_, &Rollouts::Watch);
-  methods_.Add("ListReleases", this, &ReleaseService::List);
-  methods_.Add("ListReleaseNeeds", this, &ReleaseService::ListNeeds);
-  methods_.Add("BeginRelease", this, &ReleaseService::BeginRelease);
-  methods_.Add("EndRelease", this, &ReleaseService::EndRelease);
-  methods_.Add("GetRollbackTarget", this, &ReleaseService::GetTarget);
+  methods_.Add(api::Releases::kApplyRelease, &rollouts_, &Rollouts::Apply);
+  methods_.Add(api::Releases::kWatchRelease, &rollouts_, &Rollouts::Watch);
+  methods_.Add(api::Releases::kListReleases, this, &ReleaseService::List);
+  methods_.Add(api::Releases::kListReleaseNeeds, this, &ReleaseService::ListNeeds);
+  methods_.Add(api::Releases::kBeginRelease, this, &ReleaseService::BeginRelease);
+  methods_.Add(api::Releases::kEndRelease, this, &ReleaseService::EndRelease);
+  methods_.Add(api::Releases::kGetRollbackTarget, this, &ReleaseService::GetTarget);
 }
 
 void ReleaseService::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table != Table::kService) continue;
-    const auto service = std::static_pointer_cast<const pb::Service>(event.object);
+    const auto service = event.Shared<pb::Service>();
     const bool removed = event.change == Change::kRemove;
-    const auto before =
-        removed ? service : std::static_pointer_cast<const pb::Service>(event.old_object);
+    const auto before = removed ? service : event.OldShared<pb::Service>();
     const bool written =
         !before || before->spec_version().index() != service->spec_version().index();
     if (before && (removed || written)) TrackVersions(before, removed ? nullptr : service);
     const std::string& name = service->spec().annotations().name();
-    const std::string stack = removed ? "" : StackOf(service->spec());
-    if (const std::string left = before ? StackOf(before->spec()) : "";
+    const std::string stack = removed ? "" : model::Of(*service).deployed_stack();
+    if (const std::string left = before ? model::Of(*before).deployed_stack() : "";
         !left.empty() && left != stack) {
       Observe(left, name, before, nullptr, "");
       if (RecorderOf(left).gone(context_.Now())) CollectUnsaved(left);
@@ -121,7 +121,8 @@ void ReleaseService::OnCommit(const Commit& commit) {
   }
   for (const std::string& id : services::kImagePins.Changed(commit)) {
     const auto service = context_.Read()->Get<pb::Service>(id);
-    if (service && !StackOf(service->spec()).empty()) ScheduleAssessment(StackOf(service->spec()));
+    if (service && !model::Of(*service).deployed_stack().empty())
+      ScheduleAssessment(model::Of(*service).deployed_stack());
   }
   rollouts_.OnCommit(commit);
 }
@@ -172,7 +173,7 @@ Recorder& ReleaseService::RecorderOf(const std::string& stack) {
 void ReleaseService::OnVerdicts(const task_counts::Changes& changes) {
   for (const std::string& id : changes.removed) verdicts_.erase(id);
   for (const task_counts::Verdict& verdict : changes.verdicts) {
-    const std::string stack = StackOf(verdict.service->spec());
+    const std::string& stack = model::Of(*verdict.service).deployed_stack();
     if (stack.empty()) continue;
     verdicts_.insert_or_assign(verdict.service->id(), verdict);
     ScheduleAssessment(stack);
@@ -287,7 +288,7 @@ api::ListReleaseNeedsResponse ReleaseService::Needs() const {
   std::map<std::string, std::set<std::string>> payloads;
   std::map<std::string, std::set<std::string>> images;
   const auto add = [&](const pb::ServiceSpec& spec) {
-    const std::string stack = StackOf(spec);
+    const std::string& stack = model::Of(spec).deployed_stack();
     const pb::ContainerSpec& container = spec.task().container();
     images[stack].insert(container.image());
     for (const auto& use : container.secrets()) payloads[stack].insert(use.secret_id());

@@ -8,10 +8,12 @@
 #include "kit/caller.h"
 #include "kit/text.h"
 #include "migration_rules.h"
+#include "model/service.h"
 #include "rollouts.h"
 #include "stack_state.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
+#include "swarmd/v1/deployments.calls.h"
 
 namespace swarm::releases {
 namespace {
@@ -34,7 +36,8 @@ Status CheckRequest(const api::ApplyReleaseRequest& request) {
     const auto is_known = [&request](const api::ReleasePlan::Need& need) {
       return std::cmp_less(need.step(), request.plan().steps_size());
     };
-    if (StackOf(step.spec()) != request.stack() || !std::ranges::all_of(step.needs(), is_known))
+    if (model::Of(step.spec()).deployed_stack() != request.stack() ||
+        !std::ranges::all_of(step.needs(), is_known))
       return {Code::kInvalidArgument,
               "service " + rollout::NameOf(step) +
                   " does not belong to the stack, or depends on a service that is not in the plan"};
@@ -131,9 +134,8 @@ void Rollouts::PlanSubmission(Entry& entry, const rollout::TagDigests& tags, Don
     if (!answer.ok() || (*answer)->refusals().empty()) return finish(answer.status());
     finish({Code::kFailedPrecondition, (*answer)->refusals(0).message()});
   };
-  CallUnary<validation::Response>(*local_channel_, validation::kValidateDeployment,
-                                  AsCallerOf(record), std::move(planned->writes),
-                                  context_.Bind(std::move(on_answer)));
+  CallUnary(*local_channel_, api::Deployments::kValidateDeployment, AsCallerOf(record),
+            std::move(planned->writes), context_.Bind(std::move(on_answer)));
 }
 
 void Rollouts::Admit(Entry& entry, Submission submission) {

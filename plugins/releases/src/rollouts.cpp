@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "kit/caller.h"
+#include "model/service.h"
 #include "records.h"
 #include "service/image_pins.h"
 #include "stack_state.h"
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::releases {
 namespace {
@@ -75,9 +77,7 @@ void Rollouts::Begin(const View& view) {
 void Rollouts::OnCommit(const Commit& commit) {
   if (entries_.empty()) return;
   const auto note = [this](const pb::Annotations& service, const std::string& id) {
-    const auto stack = service.labels().find(access::kStackLabel);
-    const auto found =
-        stack == service.labels().end() ? entries_.end() : entries_.find(stack->second);
+    const auto found = entries_.find(model::StackOf(service));
     if (found == entries_.end() || !found->second.runs()) return;
     found->second.changed.insert(id);
     reconciler_.Enqueue(found->first);
@@ -87,7 +87,7 @@ void Rollouts::OnCommit(const Commit& commit) {
     has_node = has_node || event.table == Table::kNode;
     if (event.table == Table::kTask) note(*event.task->service_annotations, event.task->service_id);
     if (event.table != Table::kService) continue;
-    const auto& service = static_cast<const pb::Service&>(*event.object);
+    const auto& service = *event.As<pb::Service>();
     note(service.spec().annotations(), service.id());
   }
   if (!has_node) return;
@@ -162,12 +162,10 @@ void Rollouts::CreateRollout(Entry& entry, bool resumes) {
   }
   entry.steps.emplace(entry.record.request().plan(), failing);
   if (!resumes) return;
-  (void)context_.Read()->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
+  (void)context_.Read()->ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
     const auto known = recorded.find(rollout::NameOf(service));
-    if (StackOf(service.spec()) == entry.stack())
+    if (model::Of(service).deployed_stack() == entry.stack())
       entry.steps->Adopt(service, known != recorded.end() && known->second.rolled_back());
-    return true;
   });
 }
 
@@ -293,11 +291,10 @@ void Rollouts::FetchTagDigests(Function<void(rollout::TagDigests)> done) {
   if (!local_channel_) return;
   CallOptions options;
   options.timeout = 5s;
-  CallUnary<api::ListImagesResponse>(
-      *local_channel_, "/swarmd.v1.Images/ListImages", std::move(options), api::ListImagesRequest(),
-      context_.Bind([done = std::move(done)](const Answer& listed) mutable {
-        done(listed.ok() ? rollout::DigestsOfTags(**listed) : rollout::TagDigests());
-      }));
+  CallUnary(*local_channel_, api::Images::kListImages, std::move(options), api::ListImagesRequest(),
+            context_.Bind([done = std::move(done)](const Answer& listed) mutable {
+              done(listed.ok() ? rollout::DigestsOfTags(**listed) : rollout::TagDigests());
+            }));
 }
 
 void Rollouts::RecordDigests(Recorder& recorder) {

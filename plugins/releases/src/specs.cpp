@@ -1,14 +1,11 @@
 #include "specs.h"
 
 #include "base/canonical_bytes.h"
-#include "jobs/one_off.h"
-#include "kit/caller.h"
+#include "model/service.h"
 #include "service/defaults.h"
 
 namespace swarm::releases {
 namespace {
-
-constexpr const char* kTriedLabel = "swarm.image-updates.tried";
 
 // Returns the bytes that SameVersion compares. Defaults are filled in, because some clients write
 // them out and others omit them.
@@ -16,21 +13,13 @@ std::string ComparedBytes(pb::ServiceSpec spec) {
   services::InsertServiceDefaults(&spec);
   spec.mutable_task()->clear_force_update();
   if (spec.task().has_container()) spec.mutable_task()->mutable_container()->clear_pull_options();
-  auto& labels = *spec.mutable_annotations()->mutable_labels();
-  labels.erase(kTriedLabel);
-  if (spec.has_replicated() && labels.contains("swarm.autoscale.max")) {
+  option::kImageUpdatesTried.Erase(spec.mutable_annotations()->mutable_labels());
+  if (spec.has_replicated() && model::Of(spec).Has(option::kAutoscaleMax))
     spec.mutable_replicated()->clear_replicas();
-  }
   return base::CanonicalBytes(spec);
 }
 
 }  // namespace
-
-std::string StackOf(const pb::ServiceSpec& spec) {
-  if (jobs::IsOneOff(spec)) return "";
-  const auto found = spec.annotations().labels().find(access::kStackLabel);
-  return found == spec.annotations().labels().end() ? "" : found->second;
-}
 
 pb::ServiceSpec WithoutLogin(pb::ServiceSpec spec) {
   if (!spec.task().container().has_pull_options()) return spec;
@@ -53,10 +42,8 @@ bool DiffersOnlyInReplicas(const pb::ServiceSpec& a, pb::ServiceSpec b) {
 bool IsAutomatic(const pb::Service& before, const pb::Service& after) {
   if (before.id() != after.id()) return false;
   // An image update leaves the new digest in this label of the previous specification.
-  const auto& labels = after.previous_spec().annotations().labels();
-  const auto tried = labels.find(kTriedLabel);
-  return (tried != labels.end() &&
-          after.spec().task().container().image().ends_with("@" + tried->second)) ||
+  const std::string* tried = model::Of(after.previous_spec()).TextOf(option::kImageUpdatesTried);
+  return (tried != nullptr && after.spec().task().container().image().ends_with("@" + *tried)) ||
          SameVersion(before.spec(), after.spec());
 }
 

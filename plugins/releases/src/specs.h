@@ -2,7 +2,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "swarm/store.h"
 #include "swarmd/v1/releases.pb.h"
@@ -12,9 +11,6 @@ namespace swarm::releases {
 namespace api = ::swarmd::v1;
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
-// Returns the stack's name. Returns "" for a service outside any stack, and for a job of `swarmctl
-// run`, which belongs to no release.
-std::string StackOf(const pb::ServiceSpec& spec);
 // Removes the registry login, so that the history keeps no old passwords. Only the fact that there
 // was a login remains.
 pb::ServiceSpec WithoutLogin(pb::ServiceSpec spec);

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "model/service.h"
 #include "records.h"
 #include "rollout/rollout.h"
 #include "service/removed_objects.h"
@@ -46,7 +47,7 @@ validation::Request WritesOf(const rollout::ServicePlan& plan) {
 std::optional<rollout::Observation> ObserveService(const Reader& store, const std::string& stack,
                                                    const std::string& id) {
   const auto service = store.Get<pb::Service>(id);
-  if (!service || StackOf(service->spec()) != stack) return std::nullopt;
+  if (!service || model::Of(*service).deployed_stack() != stack) return std::nullopt;
   rollout::Observation seen;
   seen.service = *service;
   (void)store.FindTasks(By::Service(id), [&](const TaskPtr& task) {
@@ -60,9 +61,8 @@ std::optional<rollout::Observation> ObserveService(const Reader& store, const st
 bool HasSeenAllWrites(const Recorder& recorder, const Reader& store) {
   std::size_t count = 0;
   bool same = true;
-  (void)store.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
-    if (StackOf(service.spec()) != recorder.newest().stack()) return true;
+  (void)store.ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
+    if (model::Of(service).deployed_stack() != recorder.newest().stack()) return true;
     ++count;
     same = HasService(recorder, rollout::NameOf(service), service.id(),
                       service.spec_version().index());

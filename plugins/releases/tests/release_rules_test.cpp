@@ -11,6 +11,7 @@
 
 #include "fakes/world.h"
 #include "migration_rules.h"
+#include "model/service.h"
 #include "records.h"
 #include "rollout/rollout.h"
 #include "stack_state.h"
@@ -44,7 +45,7 @@ class ReleaseRulesTest : public testing::Test {
     for (const std::string& name : all_) {
       world_.AddService(name, 1, [&name](pb::Service& service) {
         pb::ServiceSpec& spec = *service.mutable_spec();
-        (*spec.mutable_annotations()->mutable_labels())[access::kStackLabel] = "s";
+        model::SetStack("s", spec.mutable_annotations()->mutable_labels());
         if (name == "migrate") spec.mutable_replicated_job()->set_total_completions(1);
       });
       StartTask(name);
@@ -77,7 +78,7 @@ class ReleaseRulesTest : public testing::Test {
       task.slot = 1;
       task.node_id = "n";
       task.status.state = pb::RUNNING;
-      if (!task_counts::IsJob(service->spec())) return;
+      if (!model::Of(*service).IsJob()) return;
       auto extras = std::make_shared<TaskExtras>();
       extras->has_job_iteration = true;
       extras->job_iteration = service->job_status().job_iteration().index();

@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "fakes/world.h"
+#include "model/service.h"
 #include "recorder.h"
 #include "records.h"
 #include "service/releases.h"
@@ -384,9 +385,9 @@ TEST(SpecsTest, AOneOffJobBelongsToNoStack) {
   job.mutable_replicated_job();
   auto& labels = *job.mutable_annotations()->mutable_labels();
   labels["com.docker.stack.namespace"] = "s";
-  EXPECT_EQ(StackOf(job), "s");
+  EXPECT_EQ(model::Of(job).deployed_stack(), "s");
   labels["swarm.run-of"] = "s_web";
-  EXPECT_EQ(StackOf(job), "");
+  EXPECT_EQ(model::Of(job).deployed_stack(), "");
 }
 
 TEST(RecordsTest, FailuresDoNotDisplaceTheLastReleasesThatConverged) {

@@ -21,7 +21,7 @@ void PluginWatch::OnCommit(const Commit& commit) {
   bool changed = false;
   for (const Event& event : commit.events) {
     if (event.table != Table::kNode) continue;
-    const auto node = std::static_pointer_cast<const pb::Node>(event.object);
+    const auto node = event.Shared<pb::Node>();
     if (managers_.erase(node->id()) != 0) changed = true;
     if (event.change == Change::kRemove || node->role() != pb::MANAGER) continue;
     managers_[node->id()] = node;

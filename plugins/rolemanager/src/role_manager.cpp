@@ -33,7 +33,7 @@ void RoleManager::Begin(const ViewPtr& view) {
 void RoleManager::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table != Table::kNode) continue;
-    const auto& node = static_cast<const pb::Node&>(*event.object);
+    const auto& node = *event.As<pb::Node>();
     reconciler_.Enqueue(node.id());
   }
 }

@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include "conditions/task_notes.h"
 #include "constraint/nodes.h"
-#include "slots/handover.h"
 #include "volumes.h"
 
 namespace swarm::scheduler {
@@ -30,12 +30,6 @@ bool Agrees(const Decision& decision, const constraint::Affinity& now) {
 }
 
 }  // namespace
-
-void SetNeedsEndOf(const std::string& old_id, Task* task) {
-  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
-  (*extras->annotations.mutable_labels())[slots::kNeedsEndLabel] = old_id;
-  task->extras = std::move(extras);
-}
 
 Status Apply(Transaction& tx, Decision& decision, TaskTime now,
              const constraint::PlacementAffinity* affinity) {
@@ -73,9 +67,9 @@ Status Apply(Transaction& tx, Decision& decision, TaskTime now,
       changed->status.err = decision.text;
       break;
     case Decision::Kind::kNeedsEnd:
-      if (task->extras && task->extras->annotations.labels().contains(slots::kNeedsEndLabel))
+      if (!conditions::NoteOf(*task, conditions::SlotNote::kNeedsEndOf).empty())
         return Status::Ok();
-      SetNeedsEndOf(decision.text, changed.get());
+      conditions::Set(conditions::SlotNote::kNeedsEndOf, decision.text, changed.get());
       break;
     case Decision::Kind::kShutDown:
       if (task->desired_state <= pb::COMPLETE) return Status::Ok();

@@ -21,9 +21,6 @@ struct Decision {
   bool written = false;  // not when the task or the node is not what was decided on any more
 };
 
-// See slots::NeedsEndOf.
-void SetNeedsEndOf(const std::string& old_id, Task* task);
-
 // Writes it, if it still holds. `affinity` may be null.
 Status Apply(Transaction& tx, Decision& decision, TaskTime now,
              const constraint::PlacementAffinity* affinity);

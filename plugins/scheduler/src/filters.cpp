@@ -5,9 +5,10 @@
 #include <utility>
 
 #include "base/status_text.h"
-#include "constraint/availability.h"
+#include "conditions/faults.h"
 #include "constraint/nodes.h"
 #include "constraint/platforms.h"
+#include "model/mount.h"
 
 namespace swarm::scheduler {
 namespace {
@@ -46,17 +47,12 @@ std::string Say(const Text& text, int count) {
   return std::string(text.before) + std::to_string(count) + std::string(text.after);
 }
 
-// The drivers named by VOLUME mounts; the node's own one needs no plugin.
-bool NamesDriver(const pb::Mount& mount) {
-  const std::string& driver = mount.volume_options().driver_config().name();
-  return mount.type() == pb::Mount::VOLUME && !driver.empty() && driver != "local";
-}
-
 std::vector<PluginNeed> PluginsOf(const Task& task) {
+  using enum model::Mount::Kind;
   std::vector<PluginNeed> out;
-  for (const auto& mount : task.spec->container().mounts()) {
-    if (NamesDriver(mount))
-      out.push_back({"Volume", mount.volume_options().driver_config().name()});
+  for (const model::Mount& mount : model::MountsOf(task.spec->container())) {
+    if ((mount.Is(kVolume) || mount.Is(kAnonymous)) && !mount.driver().empty())
+      out.push_back({"Volume", std::string(mount.driver())});
   }
   if (!task.extras) return out;
   for (const auto& network : task.extras->networks) {
@@ -150,7 +146,7 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
     case Filter::kImages:
       return !state.ignores_images();
     case Filter::kUnavailable:
-      return !state.has_outage() || !constraint::OutageOf(node.description(), executor_.name());
+      return !state.has_outage() || !conditions::OutageOf(node.description(), executor_.name());
     case Filter::kDisk:
       return state.restriction().refusal.empty();
     case Filter::kPlatform:
@@ -274,7 +270,7 @@ std::string Verdicts::Missing(const Pipeline& pipeline) const {
   }
   if (refuses(Filter::kUnavailable)) {
     const pb::NodeDescription& node = unavailable_.begin()->second->description();
-    const auto outage = constraint::OutageOf(node, pipeline.executor().name());
+    const auto outage = conditions::OutageOf(node, pipeline.executor().name());
     out += base::StatusText("; executor " + std::string(outage->executor) + " on " +
                                 node.hostname() + ": " + std::string(outage->reason),
                             kLongest);

@@ -12,6 +12,7 @@
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
 #include "loaded_images.h"
+#include "model/mount.h"
 #include "node_order.h"
 #include "node_state.h"
 #include "plugin_filters.h"
@@ -70,7 +71,7 @@ class Pipeline {
   // A plugin kept nodes from the task without an answer about them.
   bool IsHindered() const;
   const std::vector<GenericNeed>& generic() const { return generic_; }
-  const std::vector<const pb::Mount*>& cluster_mounts() const { return cluster_mounts_; }
+  const std::vector<model::Mount>& cluster_mounts() const { return cluster_mounts_; }
   const PluginJudges& judges() const { return judges_; }
   const constraint::ExecutorNeed& executor() const { return executor_; }
   const std::vector<PluginNeed>& plugins() const { return plugins_; }
@@ -91,7 +92,7 @@ class Pipeline {
   std::vector<constraint::Constraint> constraints_;
   std::vector<HostPort> ports_;
   std::vector<GenericNeed> generic_;
-  std::vector<const pb::Mount*> cluster_mounts_;
+  std::vector<model::Mount> cluster_mounts_;
   PluginJudges judges_;
 };
 

@@ -28,8 +28,7 @@ bool AllowsNodeWith(const pb::Placement& placement, const pb::Placement& limit,
                     const Reader& store) {
   const auto constraints = constraint::Parse(placement.constraints());
   bool found = false;
-  (void)store.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)store.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     found = constraint::HasPlatform(limit, node) &&
             (!constraints.ok() || constraint::Match(*constraints, node)) &&
             (placement.platforms().empty() || constraint::HasPlatform(placement, node));

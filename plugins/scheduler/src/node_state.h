@@ -11,8 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "conditions/placement.h"
-#include "constraint/availability.h"
+#include "conditions/faults.h"
 #include "constraint/needs.h"
 #include "swarm/placement.h"
 #include "swarm/runtime.h"
@@ -63,7 +62,7 @@ class NodeState final : public NodeFacts {
   void SetNode(NodePtr node) {
     node_ = std::move(node);
     ignores_images_ = node_ && constraint::IgnoresImages(*node_);
-    has_outage_ = node_ && constraint::HasOutage(node_->description());
+    has_outage_ = node_ && conditions::HasOutage(node_->description());
     restriction_ =
         node_ ? conditions::RestrictionOf(node_->description()) : conditions::Restriction();
   }

@@ -43,10 +43,8 @@ void Scheduler::BeforeScan(const View& view) {
   if (const auto records = view.Find<pb::Resource>(By::OfKind(LoadedImages::kKind)); records.ok()) {
     for (const auto& record : *records) images_.Follow(*record, false);
   }
-  (void)view.FindMessages(Table::kVolume, By::All(), [this](const MessagePtr& message) {
-    volumes_.Set(std::static_pointer_cast<const pb::Volume>(message));
-    return true;
-  });
+  (void)view.ForEach<pb::Volume>(
+      By::All(), [this](const std::shared_ptr<const pb::Volume>& volume) { volumes_.Set(volume); });
 }
 
 void Scheduler::OnScanned(const TaskPtr& task, const View&) {
@@ -57,10 +55,8 @@ void Scheduler::OnScanned(const TaskPtr& task, const View&) {
 
 void Scheduler::AfterScan(const View& view) {
   // After their tasks, so that each node is ranked once.
-  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    nodes_.Set(std::static_pointer_cast<const pb::Node>(message));
-    return true;
-  });
+  (void)view.ForEach<pb::Node>(
+      By::All(), [this](const std::shared_ptr<const pb::Node>& node) { nodes_.Set(node); });
   // The last leader may have left volumes on nodes that do not use them.
   work_ = true;
   Arm();
@@ -76,10 +72,10 @@ void Scheduler::Follow(const Commit& commit) {
     } else if (event.table == Table::kVolume) {
       OnVolume(event);
     } else if (event.table == Table::kResource) {
-      const auto& record = static_cast<const pb::Resource&>(*event.object);
+      const auto& record = *event.As<pb::Resource>();
       if (images_.Follow(record, event.change == Change::kRemove)) rules_changed_ = work_ = true;
     } else if (event.table == Table::kService && event.change == Change::kRemove) {
-      OnServiceRemoved(static_cast<const pb::Service&>(*event.object).id());
+      OnServiceRemoved(event.As<pb::Service>()->id());
     }
   }
   Arm();
@@ -120,7 +116,7 @@ void Scheduler::OnTask(const Event& event) {
 }
 
 void Scheduler::OnNode(const Event& event) {
-  const auto node = std::static_pointer_cast<const pb::Node>(event.object);
+  const auto node = event.Shared<pb::Node>();
   if (event.change == Change::kRemove) {
     nodes_.Remove(node->id());
   } else {
@@ -141,7 +137,7 @@ void Scheduler::OnServiceRemoved(const std::string& id) {
 }
 
 void Scheduler::OnVolume(const Event& event) {
-  const auto volume = std::static_pointer_cast<const pb::Volume>(event.object);
+  const auto volume = event.Shared<pb::Volume>();
   if (event.change == Change::kRemove) {
     volumes_.Remove(volume->id());
   } else {

@@ -5,8 +5,8 @@
 #include <chrono>
 #include <utility>
 
+#include "conditions/task_status.h"
 #include "generation/volumes.h"
-#include "reasons/reasons.h"
 #include "scheduler.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -262,7 +262,7 @@ void Scheduler::Assign(const TaskPtr& task, NodeState& node, const Pipeline& pip
 
 bool Scheduler::Explain(Group& group, std::size_t most) {
   if (group.tasks.empty()) return false;
-  std::string text(reasons::kNoNodePrefix);
+  std::string text = conditions::TextOf(conditions::TaskReason::kNoNode);
   if (const std::string why = group.stuck->verdicts.Explain(group.stuck->pipeline.judges());
       !why.empty()) {
     text += " (" + why + ")" +

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "conditions/task_notes.h"
 #include "scheduler.h"
 #include "slots/handover.h"
 
@@ -58,7 +59,7 @@ TaskPtr Scheduler::LenderOf(const Task& task, const Pipeline& pipeline, const Vi
 void Scheduler::AssignInPlaceOf(const TaskPtr& old, const TaskPtr& task, const Pipeline& pipeline,
                                 std::string_view message) {
   auto next = std::make_shared<Task>(*task);
-  SetNeedsEndOf(old->id, next.get());
+  conditions::Set(conditions::SlotNote::kNeedsEndOf, old->id, next.get());
   Without(old, [&] { Assign(next, *nodes_.Find(old->node_id), pipeline, message); });
 }
 

@@ -64,17 +64,12 @@ bool SharingAllows(const pb::VolumeAccessMode& mode, bool writes, int users, int
 
 }  // namespace
 
-std::vector<const pb::Mount*> ClusterMountsOf(const pb::TaskSpec& spec) {
-  std::vector<const pb::Mount*> out;
-  for (const pb::Mount& mount : spec.container().mounts()) {
-    if (mount.type() == pb::Mount::CLUSTER) out.push_back(&mount);
-  }
+std::vector<model::Mount> ClusterMountsOf(const pb::TaskSpec& spec) {
+  std::vector<model::Mount> out = model::MountsOf(spec.container());
+  std::erase_if(out, [](const model::Mount& one) { return !one.Is(model::Mount::Kind::kCluster); });
   // Mounts with fewer candidates come first, so that no other mount takes their only volume.
-  std::stable_sort(out.begin(), out.end(), [](const pb::Mount* a, const pb::Mount* b) {
-    const auto choice = [](const pb::Mount& mount) {
-      return std::pair(mount.source().starts_with(kGroupPrefix), mount.readonly());
-    };
-    return choice(*a) < choice(*b);
+  std::ranges::stable_sort(out, {}, [](const model::Mount& mount) {
+    return std::pair(mount.spec().source().starts_with(kGroupPrefix), !mount.writable());
   });
   return out;
 }
@@ -129,11 +124,12 @@ void VolumeTable::Remove(const std::string& id) {
 void VolumeTable::Count(const Task& task, int sign) {
   if (!task.extras) return;
   for (const pb::VolumeAttachment& attached : task.extras->volumes) {
-    const auto& mounts = task.spec->container().mounts();
-    const bool writes = std::any_of(mounts.begin(), mounts.end(), [&](const pb::Mount& mount) {
-      return mount.type() == pb::Mount::CLUSTER && !mount.readonly() &&
-             mount.source() == attached.source() && mount.target() == attached.target();
-    });
+    const bool writes = std::ranges::any_of(
+        model::MountsOf(task.spec->container()), [&](const model::Mount& mount) {
+          return mount.Is(model::Mount::Kind::kCluster) && mount.writable() &&
+                 mount.spec().source() == attached.source() &&
+                 mount.spec().target() == attached.target();
+        });
     Use(attached.id(), task.node_id, writes, sign);
   }
 }
@@ -179,7 +175,7 @@ VolumeTable::Limits VolumeTable::LimitsOf(const pb::Node& node) const {
   return out;
 }
 
-bool VolumeTable::IsFree(const Entry& entry, const pb::Mount& mount, const pb::Node& node) {
+bool VolumeTable::IsFree(const Entry& entry, const model::Mount& mount, const pb::Node& node) {
   if (!entry.volume || !IsOffered(*entry.volume) || IsLeaving(*entry.volume, node.id())) {
     return false;
   }
@@ -188,13 +184,13 @@ bool VolumeTable::IsFree(const Entry& entry, const pb::Mount& mount, const pb::N
       !(entry.nodes.size() == 1 && entry.nodes.contains(node.id()))) {
     return false;
   }
-  return SharingAllows(mode, !mount.readonly(), entry.users, entry.writers) &&
+  return SharingAllows(mode, mount.writable(), entry.users, entry.writers) &&
          IsReachable(*entry.volume, node);
 }
 
-VolumeTable::Entry* VolumeTable::ChooseOne(const pb::Mount& mount, const pb::Node& node,
+VolumeTable::Entry* VolumeTable::ChooseOne(const model::Mount& mount, const pb::Node& node,
                                            const Limits& limits, std::string& id) {
-  const auto candidates = by_source_.find(mount.source());
+  const auto candidates = by_source_.find(mount.spec().source());
   if (candidates == by_source_.end()) return nullptr;
   Entry* best = nullptr;
   for (const std::string& candidate : candidates->second) {
@@ -212,26 +208,26 @@ VolumeTable::Entry* VolumeTable::ChooseOne(const pb::Mount& mount, const pb::Nod
 }
 
 std::optional<std::vector<pb::VolumeAttachment>> VolumeTable::Choose(
-    const std::vector<const pb::Mount*>& mounts, const pb::Node& node, bool within_limits) {
+    const std::vector<model::Mount>& mounts, const pb::Node& node, bool within_limits) {
   if (!writable_) return std::nullopt;
   Limits limits = within_limits ? LimitsOf(node) : Limits();
   std::vector<pb::VolumeAttachment> out;
   // The volumes chosen so far, each with whether its mount is writable. They count as used for
   // later mounts.
   std::vector<std::pair<Entry*, bool>> taken;
-  for (const pb::Mount* mount : mounts) {
+  for (const model::Mount& mount : mounts) {
     std::string id;
-    Entry* entry = ChooseOne(*mount, node, limits, id);
+    Entry* entry = ChooseOne(mount, node, limits, id);
     if (!entry) break;
     const auto limit = limits.find(entry->volume->spec().driver().name());
     if (limit != limits.end()) limit->second.volumes.insert(entry->volume->id());
-    taken.emplace_back(entry, !mount->readonly());
+    taken.emplace_back(entry, mount.writable());
     ++entry->users;
     entry->writers += taken.back().second;
     pb::VolumeAttachment& attachment = out.emplace_back();
     attachment.set_id(id);
-    attachment.set_source(mount->source());
-    attachment.set_target(mount->target());
+    attachment.set_source(mount.spec().source());
+    attachment.set_target(mount.spec().target());
   }
   for (const auto& [entry, writes] : taken) {
     --entry->users;

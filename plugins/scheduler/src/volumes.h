@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "model/mount.h"
 #include "swarm/function.h"
 #include "swarm/store.h"
 
@@ -18,7 +19,7 @@ namespace swarm::scheduler {
 using VolumePtr = std::shared_ptr<const pb::Volume>;
 
 // Returns the mounts of a task's container that need a cluster volume.
-std::vector<const pb::Mount*> ClusterMountsOf(const pb::TaskSpec& spec);
+std::vector<model::Mount> ClusterMountsOf(const pb::TaskSpec& spec);
 
 // Threading: [loop].
 class VolumeTable {
@@ -35,8 +36,9 @@ class VolumeTable {
   // Returns a volume for each of the mounts, so that a task with all of them may run on the node,
   // or nullopt if a mount gets none. With `within_limits`, it respects the maximum number of
   // volumes that each of the node's plugins reports.
-  std::optional<std::vector<pb::VolumeAttachment>> Choose(
-      const std::vector<const pb::Mount*>& mounts, const pb::Node& node, bool within_limits = true);
+  std::optional<std::vector<pb::VolumeAttachment>> Choose(const std::vector<model::Mount>& mounts,
+                                                          const pb::Node& node,
+                                                          bool within_limits = true);
 
   // Pass false while volumes must not be written. Then no task gets a volume, and no volume is
   // unpublished.
@@ -67,9 +69,9 @@ class VolumeTable {
   using Limits = std::map<std::string_view, Limit>;  // by driver
 
   Limits LimitsOf(const pb::Node& node) const;
-  static bool IsFree(const Entry& entry, const pb::Mount& mount, const pb::Node& node);
+  static bool IsFree(const Entry& entry, const model::Mount& mount, const pb::Node& node);
   // Returns null if no volume is free for the mount.
-  Entry* ChooseOne(const pb::Mount& mount, const pb::Node& node, const Limits& limits,
+  Entry* ChooseOne(const model::Mount& mount, const pb::Node& node, const Limits& limits,
                    std::string& id);
   void Use(const std::string& id, const std::string& node_id, bool writes, int sign);
   void CountOn(const std::string& node_id, const std::string& id, int sign);

@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "conditions/faults.h"
 #include "kit/records.h"
 #include "scheduler_world.h"
 #include "swarmd/v1/images.pb.h"
@@ -33,7 +34,8 @@ TEST_F(SchedulerTest, ANodeThatIsShortOfSpaceComesLastAndAFullOneGetsNothing) {
     return [=](pb::Node& node) {
       node.mutable_description()->set_hostname(node.id());
       node.mutable_description()->mutable_engine();
-      conditions::SetLabel(condition, message, node.mutable_description());
+      conditions::Set({conditions::FaultKind::kCondition, std::string(condition)}, message,
+                      node.mutable_description());
     };
   };
   Start();

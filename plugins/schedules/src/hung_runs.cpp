@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "kit/caller.h"
+#include "model/stack.h"
 #include "record.h"
 #include "run.h"
 #include "schedule.h"
@@ -19,12 +19,11 @@ bool HoldsUpLaterRuns(const Schedule& schedule, WallTime begun, WallTime now) {
   const int limit = now - begun >= std::chrono::minutes(10) ? 1 : 3;
   std::optional<cron::Time> time = std::chrono::floor<std::chrono::seconds>(begun);
   for (int i = 0; time && i < limit; ++i) time = schedule.times.Next(*time, schedule.zone);
-  return schedule.overlap != Overlap::kReplace && time && *time <= now;
+  return schedule.overlap != option::Overlap::kReplace && time && *time <= now;
 }
 
 Problem ProblemOf(const pb::Service& job, WallTime begun) {
   const pb::Annotations& annotations = job.spec().annotations();
-  const auto stack = annotations.labels().find(access::kStackLabel);
   return {.key = ProblemKey("job", job.id(), "hung"),
           .subject = "Job",
           .name = annotations.name(),
@@ -33,7 +32,7 @@ Problem ProblemOf(const pb::Service& job, WallTime begun) {
                     " has not finished; `swarmctl service restart " + annotations.name() +
                     "` replaces it",
           .recovery = "follows its schedule again",
-          .stack = stack == annotations.labels().end() ? "" : stack->second,
+          .stack = model::StackOf(job),
           .severity = Severity::kDegraded,
           .since = begun,
           .command = "swarmctl service logs " + annotations.name() + " --tail 20"};

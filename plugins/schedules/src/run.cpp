@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "automation/update_state.h"
-#include "schedule.h"
+#include "model/service.h"
 #include "service/version.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
@@ -61,7 +61,7 @@ void Restart(pb::Service* service) {
 }  // namespace
 
 Activity ActivityOf(const Reader& reader, const pb::Service& service, WallTime now) {
-  if (IsJob(service.spec())) {
+  if (model::Of(service).IsJob()) {
     return JobIsBusy(reader, service, now) ? Activity::kBusy : Activity::kIdle;
   }
   switch (automation::UpdateStateOf(service, now)) {
@@ -75,7 +75,7 @@ Activity ActivityOf(const Reader& reader, const pb::Service& service, WallTime n
 }
 
 void Run(pb::Service* service, WallTime now) {
-  if (IsJob(service->spec())) {
+  if (model::Of(*service).IsJob()) {
     BeginIteration(service, now);
   } else {
     Restart(service);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "model/option_check.h"
 #include "record.h"
 #include "schedule.h"
 
@@ -17,9 +18,7 @@ constexpr Duration kQueuedPollInterval = std::chrono::seconds(5);
 constexpr Duration kLongestSleep = std::chrono::minutes(1);
 
 bool HasLabel(const pb::Service& service) {
-  const auto& labels = service.spec().annotations().labels();
-  return std::any_of(labels.begin(), labels.end(),
-                     [](const auto& label) { return label.first.starts_with(kPrefix); });
+  return model::OptionCheck(model::Of(service), "schedules").any();
 }
 
 std::string_view TextOf(Action action) {
@@ -54,10 +53,8 @@ Schedules::Schedules(ComponentContext& context, Options options, automation::Aut
     : context_(context), options_(std::move(options)), author_(std::move(author)) {}
 
 void Schedules::Begin(const ViewPtr& view) {
-  (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
+  (void)view->ForEach<pb::Service>(By::All(), [this](const pb::Service& service) {
     if (HasLabel(service)) VisitSoon(service.id(), kStartupDelay);
-    return true;
   });
   // Also visit recorded services that are gone or have lost their labels, to remove their records.
   for (const std::string& id : RecordedServices(*view)) VisitSoon(id, kStartupDelay);
@@ -66,7 +63,7 @@ void Schedules::Begin(const ViewPtr& view) {
 void Schedules::OnCommit(const Commit& commit) {
   for (const swarm::Event& event : commit.events) {
     if (event.table != Table::kService) continue;
-    const auto& service = static_cast<const pb::Service&>(*event.object);
+    const auto& service = *event.As<pb::Service>();
     if (event.change == Change::kRemove || !HasLabel(service)) refusals_.erase(service.id());
     const bool known = next_visits_.contains(service.id()) || label_errors_.contains(service.id());
     if (known || (event.change != Change::kRemove && HasLabel(service))) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kit/standby.h"
+#include "model/service.h"
 #include "record.h"
 #include "run.h"
 #include "schedule.h"
@@ -26,8 +27,10 @@ bool WasMissed(const Schedule& schedule, cron::Time now, const Options& options)
 // Decides the action for a run that is due or queued.
 Action Decide(const Schedule& schedule, Activity activity, bool waited) {
   if (activity == Activity::kBlocked) return Action::kSkippedBlocked;
-  if (activity == Activity::kIdle || schedule.overlap == Overlap::kReplace) return Action::kRan;
-  return schedule.overlap == Overlap::kQueue || waited ? Action::kQueued : Action::kSkippedBusy;
+  if (activity == Activity::kIdle || schedule.overlap == option::Overlap::kReplace)
+    return Action::kRan;
+  return schedule.overlap == option::Overlap::kQueue || waited ? Action::kQueued
+                                                               : Action::kSkippedBusy;
 }
 
 Record RecordOf(const Reader& reader, const std::string& service_id, const Schedule& schedule,
@@ -62,7 +65,8 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
   if (due) record.settled = now_seconds;
   if ((due || record.queued) && kit::IsOnStandby(tx)) {
     out.action = Action::kSkippedStandby;
-  } else if (due && wanted.missed == Missed::kSkip && WasMissed(wanted, now_seconds, options)) {
+  } else if (due && wanted.missed == option::Missed::kSkip &&
+             WasMissed(wanted, now_seconds, options)) {
     out.action = Action::kSkippedMissed;
   } else if (due || record.queued) {
     out.action = Decide(wanted, ActivityOf(tx, *service, now), record.queued);
@@ -78,7 +82,7 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
     Run(changed.get(), now);
     // Keep the image that the service runs. Nobody watches a scheduled restart, so it must not
     // upgrade the service.
-    if (!IsJob(service->spec()))
+    if (!model::Of(*service).IsJob())
       SWARM_RETURN_IF_ERROR(services::KeepPinnedImage(tx, *service, *changed));
     SWARM_RETURN_IF_ERROR(tx.Update(std::move(changed)));
   }

@@ -26,10 +26,10 @@ TEST(ScheduleLabelsTest, HaveDefaults) {
   EXPECT_FALSE(ReadSchedule(SpecWith({}), "UTC")->has_value());
   const auto restart = *ReadSchedule(SpecWith({{"", "@daily"}}), "Europe/Berlin");
   EXPECT_EQ(restart->zone.name(), "Europe/Berlin");
-  EXPECT_EQ(restart->overlap, Overlap::kSkip);
-  EXPECT_EQ(restart->missed, Missed::kSkip);
+  EXPECT_EQ(restart->overlap, option::Overlap::kSkip);
+  EXPECT_EQ(restart->missed, option::Missed::kSkip);
   const auto job = *ReadSchedule(SpecWith({{"", "@daily"}}, true), "UTC");
-  EXPECT_EQ(job->missed, Missed::kOnce);
+  EXPECT_EQ(job->missed, option::Missed::kOnce);
 }
 
 TEST(ScheduleLabelsTest, SetZoneOverlapAndMissed) {
@@ -39,8 +39,8 @@ TEST(ScheduleLabelsTest, SetZoneOverlapAndMissed) {
                                                 {".missed", "once"}}),
                                       "UTC");
   EXPECT_EQ(schedule->zone.name(), "Asia/Tokyo");
-  EXPECT_EQ(schedule->overlap, Overlap::kReplace);
-  EXPECT_EQ(schedule->missed, Missed::kOnce);
+  EXPECT_EQ(schedule->overlap, option::Overlap::kReplace);
+  EXPECT_EQ(schedule->missed, option::Missed::kOnce);
 }
 
 TEST(ScheduleLabelsTest, ErrorsNameServiceAndLabel) {

@@ -52,8 +52,8 @@ void Numbers::CountTask(pb::TaskState state, double by) {
   if (place < tasks_.size() && tasks_[place]) tasks_[place]->Add(by);
 }
 
-void Numbers::CountNode(const google::protobuf::Message& node, double by) {
-  const auto state = static_cast<std::size_t>(static_cast<const pb::Node&>(node).status().state());
+void Numbers::CountNode(const pb::Node& node, double by) {
+  const auto state = static_cast<std::size_t>(node.status().state());
   if (state < nodes_.size()) nodes_[state]->Add(by);
 }
 
@@ -67,10 +67,10 @@ void Numbers::Count(const Root& root, const std::vector<CommitPtr>& commits) {
           continue;
         if (before != nullptr) CountTask(before->status.state, -1);
         if (!removed) CountTask(event.task->status.state, 1);
-      } else if (event.table == Table::kNode) {
-        const auto* before = removed ? event.object.get() : event.old_object.get();
+      } else if (const auto* node = event.As<pb::Node>()) {
+        const auto* before = removed ? node : event.OldAs<pb::Node>();
         if (before != nullptr) CountNode(*before, -1);
-        if (!removed) CountNode(*event.object, 1);
+        if (!removed) CountNode(*node, 1);
       }
     }
   }

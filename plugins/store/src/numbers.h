@@ -33,7 +33,7 @@ class Numbers {
   static constexpr std::size_t kTaskStates = pb::TaskState_MAX / kStateStep + 1;
 
   void CountTask(pb::TaskState state, double by);
-  void CountNode(const google::protobuf::Message& node, double by);
+  void CountNode(const pb::Node& node, double by);
 
   std::array<std::shared_ptr<Gauge>, kTaskStates> tasks_;  // null where no state has the number
   std::array<std::shared_ptr<Gauge>, pb::NodeStatus::State_MAX + 1> nodes_;

@@ -42,12 +42,12 @@ class RootReader : public Interface {
     return ToTask(root_.table(Table::kTask).Get(id));
   }
   Status FindMessages(Table table, const By& by,
-                      Function<bool(const MessagePtr&)> visit) const noexcept override {
+                      Function<bool(const MessagePtr&)> visit) const override {
     if (table == Table::kTask) return {Code::kInvalidArgument, "tasks are found with FindTasks"};
     return root_.table(table).Find(
         by, [&visit](const ObjectPtr& object) { return visit(ToMessage(object)); });
   }
-  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const noexcept override {
+  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const override {
     return root_.table(Table::kTask).Find(by, [&visit](const ObjectPtr& object) {
       return visit(ToTask(object));
     });

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "jobs/one_off.h"
+#include "model/service.h"
 
 namespace swarm::task_streams {
 namespace {
@@ -35,21 +35,18 @@ Duration IdleLimitOf(const Reader& store, const std::string& service_id) {
 }  // namespace
 
 void AbandonedRuns::Begin(const ViewPtr& view) {
-  (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& service) {
-    TrackService(service);
-    return true;
-  });
+  (void)view->ForEach<pb::Service>(By::All(),
+                                   [this](const pb::Service& service) { TrackService(service); });
 }
 
 void AbandonedRuns::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
-    if (event.table == Table::kService) TrackService(event.object);
+    if (const auto* service = event.As<pb::Service>()) TrackService(*service);
   }
 }
 
-void AbandonedRuns::TrackService(const MessagePtr& message) {
-  const auto& service = static_cast<const pb::Service&>(*message);
-  if (!jobs::IsOneOff(service.spec())) return;
+void AbandonedRuns::TrackService(const pb::Service& service) {
+  if (!model::Of(service).IsOneOff()) return;
   if (idle_.empty()) ScheduleCheck();
   idle_.try_emplace(service.id());
 }
@@ -62,7 +59,7 @@ void AbandonedRuns::CheckIdleJobs() {
   const ViewPtr view = context_.Read();
   std::erase_if(idle_, [&view](const auto& entry) {
     const auto service = view->Get<pb::Service>(entry.first);
-    return !service || !jobs::IsOneOff(service->spec());
+    return !service || !model::Of(*service).IsOneOff();
   });
   for (auto& [id, idle] : idle_) {
     const Duration limit = IdleLimitOf(*view, id);

@@ -24,7 +24,7 @@ class AbandonedRuns final : public ComponentLogic {
     Duration limit{};
   };
 
-  void TrackService(const MessagePtr& service);
+  void TrackService(const pb::Service& service);
   void ScheduleCheck();
   void CheckIdleJobs();
 

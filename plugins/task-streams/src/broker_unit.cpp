@@ -7,6 +7,7 @@
 #include "broker.h"
 #include "kit/stream_handler.h"
 #include "swarm/bind.h"
+#include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::task_streams {
 namespace {
@@ -40,22 +41,21 @@ Status BrokerUnit::Serve() {
     return [broker, kind](ServerStreamPtr stream) { broker->OnClient(std::move(stream), kind); };
   };
   const std::pair<const char*, OpenFn> methods[] = {
-      {"TaskStreams/Exec", client(Request::kExec)},
-      {"TaskStreams/StatPath", client(Request::kStatPath)},
-      {"TaskStreams/CopyIn", client(Request::kCopyIn)},
-      {"TaskStreams/CopyOut", client(Request::kCopyOut)},
-      {"TaskStreams/Forward", client(Request::kForward)},
-      {"NodeVolumes/Open", client(Request::kVolume)},
-      {"TaskStreamBroker/Listen", std::bind_front(&Broker::OnListen, broker)},
-      {"TaskStreamBroker/Attach", std::bind_front(&Broker::OnAttach, broker)},
-      {"TaskStreamBroker/Relay", std::bind_front(&Broker::OnRelay, broker)},
+      {swarmd::v1::TaskStreams::kExec.path, client(Request::kExec)},
+      {swarmd::v1::TaskStreams::kStatPath.path, client(Request::kStatPath)},
+      {swarmd::v1::TaskStreams::kCopyIn.path, client(Request::kCopyIn)},
+      {swarmd::v1::TaskStreams::kCopyOut.path, client(Request::kCopyOut)},
+      {swarmd::v1::TaskStreams::kForward.path, client(Request::kForward)},
+      {swarmd::v1::NodeVolumes::kOpen.path, client(Request::kVolume)},
+      {swarmd::v1::TaskStreamBroker::kListen.path, std::bind_front(&Broker::OnListen, broker)},
+      {swarmd::v1::TaskStreamBroker::kAttach.path, std::bind_front(&Broker::OnAttach, broker)},
+      {swarmd::v1::TaskStreamBroker::kRelay.path, std::bind_front(&Broker::OnRelay, broker)},
   };
   for (const auto& [method, open] : methods) {
     std::shared_ptr<StreamHandler> handler =
         kit::MakeStreamHandler(Bind(loop_, std::weak_ptr(broker_), open));
-    SWARM_ASSIGN_OR_RETURN(
-        auto registration,
-        context_.router().Register(std::string("/swarmd.v1.") + method, std::move(handler)));
+    SWARM_ASSIGN_OR_RETURN(auto registration,
+                           context_.router().Register(method, std::move(handler)));
     registrations_.push_back(std::move(registration));
   }
   return Status::Ok();

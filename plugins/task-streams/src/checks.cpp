@@ -5,8 +5,8 @@
 #include "base/shell_word.h"
 #include "base/status_text.h"
 #include "base/strings.h"
+#include "conditions/node_report.h"
 #include "peers/peers.h"
-#include "volumes/labels.h"
 
 namespace swarm::task_streams {
 namespace {
@@ -47,8 +47,7 @@ Result<Target> FindNodeOfVolume(const Reader& store, const std::string& id) {
     return Status(Code::kUnavailable,
                   "node " + target.node_name + " is down\nsee `swarmctl node ls`");
   }
-  if (node->description().engine().labels().contains(std::string(volumes::kServedLabel)))
-    return target;
+  if (conditions::Has(node->description(), conditions::Ability::kServesVolumes)) return target;
   return Status(Code::kFailedPrecondition, "node " + target.node_name +
                                                " does not serve its volumes\nit needs a current "
                                                "swarmd with the executor oci, docker or process");

@@ -6,6 +6,7 @@
 
 #include "base/status_text.h"
 #include "swarm/bind.h"
+#include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::task_streams {
 namespace {
@@ -79,7 +80,7 @@ void ClientCall::AskOtherManagers() {
     if (parts_.holder.limited) options.metadata.emplace(kLimitedKey, "true");
     const std::size_t index = relays_.size();
     relays_.push_back(
-        manager.channel->Open("/swarmd.v1.TaskStreamBroker/Relay", std::move(options)));
+        manager.channel->Open(swarmd::v1::TaskStreamBroker::kRelay.path, std::move(options)));
     Frame frame;
     frame.set_node_id(target_.node_id);
     relays_.back()->Send(Payload::Of(std::move(frame)), [](bool) {});

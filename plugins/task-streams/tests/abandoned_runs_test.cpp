@@ -7,7 +7,6 @@
 #include <memory>
 
 #include "fakes/world.h"
-#include "jobs/one_off.h"
 
 namespace swarm::task_streams {
 namespace {
@@ -18,7 +17,7 @@ class AbandonedRunsTest : public testing::Test {
     world_.AddService("run", 1, [](pb::Service& service) {
       pb::ServiceSpec& spec = *service.mutable_spec();
       spec.mutable_replicated_job();
-      (*spec.mutable_annotations()->mutable_labels())[jobs::kRunOfLabel] = "web";
+      (*spec.mutable_annotations()->mutable_labels())["swarm.run-of"] = "web";
     });
     world_.AddTask("task", "run");
     world_.SetState("task", pb::PENDING);

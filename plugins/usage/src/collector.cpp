@@ -8,6 +8,7 @@
 #include "query.h"
 #include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::usage {
 namespace {
@@ -147,8 +148,8 @@ void Collector::AskForNotices() {
   if (!usage_metrics_ || !own_channel_ || std::exchange(notices_requested_, true)) return;
   CallOptions options;
   options.timeout = std::chrono::seconds(10);
-  CallUnary<Notices>(
-      *own_channel_, "/swarmd.v1.LocalVolumes/ListVolumeNotices", std::move(options),
+  CallUnary(
+      *own_channel_, api::LocalVolumes::kListVolumeNotices, std::move(options),
       swarmd::v1::ListVolumeNoticesRequest(),
       Bind(loop_, weak_from_this(), [this](const Result<std::shared_ptr<const Notices>>& answer) {
         notices_requested_ = false;

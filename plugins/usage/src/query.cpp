@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "kit/caller.h"
+#include "model/stack.h"
 #include "swarm/times.h"
 
 namespace swarm::usage {
@@ -21,12 +21,6 @@ IdSet SetOf(const google::protobuf::RepeatedPtrField<std::string>& ids) {
 }
 
 bool Selects(const IdSet& ids, std::string_view id) { return ids.empty() || ids.contains(id); }
-
-std::string StackOf(const pb::Annotations& annotations) {
-  static const std::string kLabel = access::kStackLabel;
-  const auto found = annotations.labels().find(kLabel);
-  return found == annotations.labels().end() ? std::string() : found->second;
-}
 
 void SetFigures(const Figures& figures, api::UsageFigures* out) {
   if (figures.cpus) out->set_cpus(*figures.cpus);
@@ -118,7 +112,7 @@ void Query::SetHistory(const History& history, Duration step, api::UsageHistory*
 void Query::AddServices(const api::GetUsageRequest& request, Duration step,
                         api::GetUsageResponse* out) {
   for (const auto& service : Chosen<pb::Service>(view_, SetOf(request.service_ids()))) {
-    std::string stack = StackOf(service->spec().annotations());
+    std::string stack = model::StackOf(*service);
     if (!request.stack().empty() && stack != request.stack()) continue;
     api::ServiceUsage* row = out->add_services();
     row->set_service_id(service->id());
@@ -166,7 +160,7 @@ void Query::AddTasks(const api::GetUsageRequest& request, api::GetUsageResponse*
     // Prefer the service's current labels, because a task keeps those from its creation.
     const auto service = view_.Get<pb::Service>(task.service_id);
     std::string stack =
-        StackOf(service ? service->spec().annotations() : *task.service_annotations);
+        model::StackOf(service ? service->spec().annotations() : *task.service_annotations);
     if (!request.stack().empty() && stack != request.stack()) return;
     api::TaskUsage* row = out->add_tasks();
     row->set_task_id(task.id);

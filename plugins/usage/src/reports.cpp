@@ -100,7 +100,7 @@ void Reports::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     running_.Apply(event);
     if (event.table == Table::kNode) {
-      const std::string& id = static_cast<const pb::Node&>(*event.object).id();
+      const std::string& id = event.As<pb::Node>()->id();
       if (!running_.IsUp(id)) DropNode(id);
     } else if (event.table == Table::kTask &&
                (event.change == Change::kRemove || IsTerminal(event.task->status.state))) {

@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "figures.h"
 #include "swarm/store.h"
 #include "swarmd/v1/usage.pb.h"

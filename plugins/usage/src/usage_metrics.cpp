@@ -1,6 +1,6 @@
 #include "usage_metrics.h"
 
-#include "jobs/one_off.h"
+#include "model/service.h"
 #include "volumes/verdicts.h"
 
 namespace swarm::usage {
@@ -10,9 +10,9 @@ namespace {
 template <class Object>
 std::vector<std::shared_ptr<const Object>> FirstObjects(const View& view, std::size_t count) {
   std::vector<std::shared_ptr<const Object>> out;
-  (void)view.FindMessages(TableOf<Object>::value, By::All(), [&](const MessagePtr& object) {
+  (void)view.ForEach<Object>(By::All(), [&](std::shared_ptr<const Object> object) {
     if (out.size() == count) return false;
-    out.push_back(std::static_pointer_cast<const Object>(object));
+    out.push_back(std::move(object));
     return true;
   });
   return out;
@@ -33,8 +33,7 @@ void UsageMetrics::OnCommit(const Commit& commit) {
       continue;
     // A task that is killed because it was told to stop has not failed by itself.
     if (task_counts::HasFailed(*event.task) && !task_counts::HasFailed(*event.old_task) &&
-        event.old_task->desired_state <= pb::COMPLETE &&
-        !event.task->service_annotations->labels().contains(jobs::kRunOfLabel)) {
+        event.old_task->desired_state <= pb::COMPLETE && !model::Of(*event.task).IsOneOff()) {
       failures_->Add(1);
     }
   }

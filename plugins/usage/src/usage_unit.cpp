@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "collector.h"
-#include "kit/stream_handler.h"
 #include "swarm/bind.h"
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/usage.calls.h"
 
 namespace swarm::usage {
 namespace {
@@ -50,16 +50,14 @@ Status UsageUnit::RegisterMethods() {
         if (call->cancelled()) return reply(Status(Code::kCancelled, "cancelled"));
         reply(Payload::Of(collector->Answer(*request)));
       });
-  SWARM_ASSIGN_OR_RETURN(
-      auto unary, context_.router().Register("/swarmd.v1.Usage/GetUsage",
-                                             MakeUnaryHandler<api::GetUsageRequest>(answer)));
+  SWARM_ASSIGN_OR_RETURN(auto unary,
+                         RegisterMethod(context_.router(), api::Usage::kGetUsage, answer));
   registrations_.push_back(std::move(unary));
-  const std::shared_ptr<StreamHandler> open =
-      kit::MakeStreamHandler(Bind(loop_, weak_collector_, [collector](ServerStreamPtr stream) {
-        collector->Open(std::move(stream));
-      }));
+  const auto open = Bind(loop_, weak_collector_, [collector](ServerStreamPtr stream) {
+    collector->Open(std::move(stream));
+  });
   SWARM_ASSIGN_OR_RETURN(auto stream,
-                         context_.router().Register("/swarmd.v1.UsageReports/Report", open));
+                         RegisterMethod(context_.router(), api::UsageReports::kReport, open));
   registrations_.push_back(std::move(stream));
   return Status::Ok();
 }

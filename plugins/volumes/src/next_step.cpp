@@ -4,6 +4,7 @@
 #include <optional>
 #include <unordered_set>
 
+#include "conditions/volume_notes.h"
 #include "csi/messages.h"
 
 namespace swarm::volumes {
@@ -57,9 +58,8 @@ std::string ReportedNodeId(const Reader& reader, const pb::Volume& volume,
 
 std::string StoredNodeId(const pb::Volume& volume, const std::string& node_id) {
   for (const Publish& status : volume.publish_status()) {
-    if (status.node_id() != node_id) continue;
-    const auto found = status.publish_context().find(csi::kNodeIdKey);
-    if (found != status.publish_context().end()) return found->second;
+    const std::string& id = conditions::CsiNodeIdOf(status.publish_context());
+    if (status.node_id() == node_id && !id.empty()) return id;
   }
   return "";
 }
@@ -110,7 +110,7 @@ Step NextStep(const Reader& reader, const pb::Volume& volume, const std::set<std
       return {Action::kAttach, node_id};
     }
     if (attaches && status.state() != Publish::PENDING_PUBLISH &&
-        !status.publish_context().contains(csi::kNodeIdKey) &&
+        conditions::CsiNodeIdOf(status.publish_context()).empty() &&
         !ReportedNodeId(reader, volume, node_id).empty()) {
       return {Action::kIdentify, node_id};
     }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "conditions/volume_notes.h"
 #include "constraint/nodes.h"
 #include "generation/volumes.h"
 #include "writes.h"
@@ -58,9 +59,8 @@ bool SharesNodeId(const pb::Volume& volume, const std::string& node_id,
                   const std::string& csi_node_id) {
   if (volume.spec().access_mode().scope() == pb::VolumeAccessMode::SINGLE_NODE) return false;
   return std::ranges::any_of(volume.publish_status(), [&](const pb::VolumePublishStatus& other) {
-    const auto id = other.publish_context().find(csi::kNodeIdKey);
-    return other.node_id() != node_id && id != other.publish_context().end() &&
-           id->second == csi_node_id;
+    const std::string& id = conditions::CsiNodeIdOf(other.publish_context());
+    return other.node_id() != node_id && !id.empty() && id == csi_node_id;
   });
 }
 
@@ -104,10 +104,7 @@ void VolumeManager::Wake(const pb::Volume& volume) {
 
 void VolumeManager::WakeAll(const Reader& reader) {
   // A query for all objects cannot fail.
-  (void)reader.FindMessages(Table::kVolume, By::All(), [this](const MessagePtr& volume) {
-    Wake(static_cast<const pb::Volume&>(*volume));
-    return true;
-  });
+  (void)reader.ForEach<pb::Volume>(By::All(), [this](const pb::Volume& stored) { Wake(stored); });
 }
 
 void VolumeManager::OnCommit(const Commit& commit) {
@@ -119,10 +116,9 @@ void VolumeManager::OnCommit(const Commit& commit) {
 }
 
 void VolumeManager::OnVolume(const Event& event) {
-  const auto& volume = static_cast<const pb::Volume&>(*event.object);
+  const auto& volume = *event.As<pb::Volume>();
   if (event.change == Change::kRemove) return retrier_.Forget(volume.id());
-  if (event.old_object &&
-      OnlyMessagesDiffer(static_cast<const pb::Volume&>(*event.old_object), volume)) {
+  if (event.old_object && OnlyMessagesDiffer(*event.OldAs<pb::Volume>(), volume)) {
     return;
   }
   Wake(volume);
@@ -139,9 +135,9 @@ void VolumeManager::OnTask(const Event& event) {
 void VolumeManager::OnNode(const Event& event) {
   const ViewPtr view = context_.Read();
   if (view->Count(Table::kVolume) == 0) return;
-  const auto& node = static_cast<const pb::Node&>(*event.object);
+  const auto& node = *event.As<pb::Node>();
   if (event.change == Change::kRemove || !event.old_object ||
-      MayUnblockVolumes(static_cast<const pb::Node&>(*event.old_object), node)) {
+      MayUnblockVolumes(*event.OldAs<pb::Node>(), node)) {
     WakeAll(*view);
   }
 }
@@ -274,7 +270,7 @@ void VolumeManager::Attach(const RunPtr& run, const Controller& controller,
   volumes::Attach(controller, *run->volume, csi_node_id, std::move(run->secrets),
                   context_.Bind([this, run, step, csi_node_id](Result<Context> context) {
                     if (!context.ok()) return Fail(run, step, context.status());
-                    if (!csi_node_id.empty()) (*context)[csi::kNodeIdKey] = csi_node_id;
+                    if (!csi_node_id.empty()) conditions::SetCsiNodeId(csi_node_id, &*context);
                     Write(run, step,
                           [id = run->volume_id, step, context = *context](Transaction& tx) {
                             return WriteAttached(tx, id, step.node_id, context);

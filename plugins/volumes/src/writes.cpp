@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "conditions/volume_notes.h"
 #include "next_step.h"
 
 namespace swarm::volumes {
@@ -73,7 +74,7 @@ Status WriteNodeId(Transaction& tx, const std::string& volume_id, const std::str
   return Edit(tx, volume_id, [&](pb::Volume& volume) {
     for (Publish& status : *volume.mutable_publish_status()) {
       if (status.node_id() != node_id) continue;
-      (*status.mutable_publish_context())[csi::kNodeIdKey] = csi_node_id;
+      conditions::SetCsiNodeId(csi_node_id, status.mutable_publish_context());
     }
     return true;
   });

@@ -2,18 +2,15 @@
 // manager, and are authorized and audited like the calls of other clients.
 #pragma once
 
-#include <memory>
 #include <string>
 
-#include "kit/caller.h"
-#include "swarm/function.h"
-#include "swarm/rpc.h"
+#include "actor.h"
+#include "responses.h"
 
 namespace swarm::webview {
 
-// `path` lacks the prefix "/api", as in "/services/ID/scale". `done` runs once, on any thread. It
-// gets NotFound for an unknown action, and InvalidArgument for a malformed body.
-void RunAction(const std::shared_ptr<Channel>& channel, const access::Caller& caller,
-               const std::string& path, const std::string& body, Function<void(Status)> done);
+// `path` lacks the prefix "/api", as in "/services/ID/scale". Returns an empty object, NotFound for
+// an unknown action, or InvalidArgument for a malformed body.
+Async<Result<Json>> RunAction(Actor actor, std::string path, std::string body);
 
 }  // namespace swarm::webview

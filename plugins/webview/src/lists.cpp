@@ -13,9 +13,10 @@
 #include "access/task_error.h"
 #include "base/json.h"
 #include "base/strings.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "cron/next_run.h"
 #include "domains/protection.h"
+#include "model/service.h"
 #include "peers/peers.h"
 #include "plugin_list/plugin_list.h"
 #include "volumes/verdicts.h"
@@ -127,7 +128,7 @@ bool IsReady(const Snapshot& cluster, const pb::Node& node) {
 }
 
 bool Visible(const Snapshot& cluster, const pb::Annotations& annotations) {
-  return cluster.caller.Sees(StackOf(annotations));
+  return cluster.caller.Sees(model::StackOf(annotations));
 }
 
 // The previous specification needs its own check, because an administrator may have moved the
@@ -270,15 +271,11 @@ Result<Range> RangeOf(const http::ServerRequest& request) {
   return range;
 }
 
-std::string_view StackOf(const pb::Annotations& annotations) {
-  const auto label = annotations.labels().find(access::kStackLabel);
-  return label == annotations.labels().end() ? std::string_view() : label->second;
-}
-
 bool SeesTask(const access::Caller& caller, const View& view, const Task& task) {
   if (caller.stacks.empty()) return true;
   const ServicePtr service = view.Get<pb::Service>(task.service_id);
-  return caller.Sees(StackOf(service ? service->spec().annotations() : *task.service_annotations));
+  return caller.Sees(
+      model::StackOf(service ? service->spec().annotations() : *task.service_annotations));
 }
 
 ServicePtr FindService(const Snapshot& cluster, const std::string& id) {
@@ -369,7 +366,7 @@ Json Describe(const Snapshot& cluster, const pb::Service& service) {
   const Verdict verdict = VerdictOn(cluster, service);
   Json out = {{"id", service.id()},
               {"name", spec.annotations().name()},
-              {"stack", StackOf(spec.annotations())},
+              {"stack", model::StackOf(spec)},
               {"version", service.meta().version().index()},
               {"image", ImageOf(spec.task())},
               {"mode", ModeOf(spec)},
@@ -492,7 +489,7 @@ Json Stacks(const Snapshot& cluster, const Range& range) {
   const std::vector<Verdict> services = VisibleServices(cluster);
   std::map<std::string_view, Stack> by_name;
   for (const Verdict& item : services) {
-    const std::string_view name = StackOf(item.service->spec().annotations());
+    const std::string_view name = model::StackOf(*item.service);
     if (name.empty() || !Matches(range, name)) continue;
     Stack& stack = by_name[name];
     stack.name = name;
@@ -500,7 +497,7 @@ Json Stacks(const Snapshot& cluster, const Range& range) {
     ++stack.services;
     if (item.state == State::kFailing) ++stack.failing;
     stack.changed = std::max(stack.changed, item.service->meta().updated_at().seconds());
-    if (task_counts::IsJob(item.service->spec())) continue;
+    if (model::Of(item.service->spec()).IsJob()) continue;
     stack.running += item.counts.running;
     stack.wanted += item.counts.wanted;
   }
@@ -528,7 +525,7 @@ Json Stacks(const Snapshot& cluster, const Range& range) {
 Json Services(const Snapshot& cluster, std::string_view stack, const Range& range) {
   std::vector<Verdict> services = VisibleServices(cluster);
   std::erase_if(services, [&](const Verdict& item) {
-    return (!stack.empty() && StackOf(item.service->spec().annotations()) != stack) ||
+    return (!stack.empty() && model::StackOf(*item.service) != stack) ||
            !Matches(range, NameOf(item) + " " + ImageOf(item.service->spec().task()));
   });
   const auto order = [](const Verdict& item) {
@@ -572,7 +569,7 @@ Json Networks(const Snapshot& cluster, const Range& range) {
         const std::string& driver = network->driver_state().name();
         return {{"id", network->id()},
                 {"name", network->spec().annotations().name()},
-                {"stack", StackOf(network->spec().annotations())},
+                {"stack", model::StackOf(*network)},
                 {"driver", driver.empty() ? network->spec().driver_config().name() : driver},
                 {"subnets", std::move(subnets)}};
       });

@@ -45,8 +45,6 @@ struct Snapshot {
   const NoticesByService* notices = nullptr;
 };
 
-// Returns "" if the object belongs to no stack.
-std::string_view StackOf(const pb::Annotations& annotations);
 // A task belongs to its service's current stack, as in the access checks of RPC calls.
 bool SeesTask(const access::Caller& caller, const View& view, const Task& task);
 // These return null also if the caller may not see the object.

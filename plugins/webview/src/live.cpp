@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lists.h"
+#include "model/stack.h"
 #include "responses.h"
 
 namespace swarm::webview {
@@ -20,15 +21,15 @@ std::uint32_t Bit(Table table) { return 1U << static_cast<unsigned>(table); }
 
 bool IsVisibleTo(const Event& event, const access::Caller& caller, const View& view) {
   const auto sees = [&](const pb::Annotations& annotations) {
-    return caller.Sees(StackOf(annotations));
+    return caller.Sees(model::StackOf(annotations));
   };
   switch (event.table) {
     case Table::kTask:
       return SeesTask(caller, view, *event.task);
     case Table::kService:
-      return sees(static_cast<const pb::Service&>(*event.object).spec().annotations());
+      return sees(event.As<pb::Service>()->spec().annotations());
     case Table::kNetwork:
-      return sees(static_cast<const pb::Network&>(*event.object).spec().annotations());
+      return sees(event.As<pb::Network>()->spec().annotations());
     default:
       return event.table == Table::kNode;
   }

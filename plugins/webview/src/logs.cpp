@@ -6,7 +6,8 @@
 #include <utility>
 
 #include "event_stream.h"
-#include "swarmkit/v1/logbroker.pb.h"
+#include "swarm/rpc_typed.h"
+#include "swarmkit/v1/logbroker.calls.h"
 #include "task_output/query.h"
 
 namespace swarm::webview {
@@ -104,11 +105,9 @@ void FollowLogs(Channel& channel, std::shared_ptr<const StoreHandle> store, cons
   task_output::Attach(query, &options);
   const auto filter = task_output::LineFilter::From(options);
   if (!filter.ok()) return exchange->Reply(ErrorResponse(filter.status()));
-  auto call = channel.Open("/docker.swarmkit.v1.Logs/SubscribeLogs", {});
-  call->Send(Payload::Of(std::move(request)), [](bool) {});
-  call->CloseSend();
+  const auto call = OpenStream(channel, pb::Logs::kSubscribeLogs, {}, std::move(request));
   SendAsEvents(
-      std::move(call), exchange,
+      call.untyped(), exchange,
       [store = std::move(store), filter = *filter](const Payload& payload) {
         return LinesEvent(*store, filter, payload);
       },

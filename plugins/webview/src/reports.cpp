@@ -1,5 +1,6 @@
 #include "reports.h"
 
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -8,11 +9,12 @@
 #include "changes/compose_terms.h"
 #include "rollout/history.h"
 #include "swarm/rpc_typed.h"
-#include "swarmd/v1/audit.pb.h"
-#include "swarmd/v1/backup_repository.pb.h"
-#include "swarmd/v1/gateway.pb.h"
-#include "swarmd/v1/problems.pb.h"
-#include "swarmd/v1/usage.pb.h"
+#include "swarmd/v1/audit.calls.h"
+#include "swarmd/v1/backup_repository.calls.h"
+#include "swarmd/v1/gateway.calls.h"
+#include "swarmd/v1/problems.calls.h"
+#include "swarmd/v1/releases.calls.h"
+#include "swarmd/v1/usage.calls.h"
 
 namespace swarm::webview {
 namespace {
@@ -22,31 +24,22 @@ namespace api = ::swarmd::v1;
 constexpr std::size_t kMostUsageIds = 200;
 constexpr std::uint32_t kHistoryLength = 50;
 
-template <class Response, class Request, class Convert>
-void ReportWith(Channel& channel, const char* method, Request request, const ExchangePtr& exchange,
-                Convert convert) {
+template <class Request, class Response, class Convert>
+void Report(Channel& channel, UnaryMethod<Request, Response> method,
+            std::type_identity_t<Request> request, const ExchangePtr& exchange, Convert convert) {
   CallOptions options;
   options.timeout = std::chrono::seconds(10);
-  CallUnary<Response>(channel, method, std::move(options), std::move(request),
-                      [exchange, convert = std::move(convert)](
-                          const Result<std::shared_ptr<const Response>>& response) {
-                        exchange->Reply(response.ok() ? JsonResponse(200, convert(**response))
-                                                      : ErrorResponse(response.status()));
-                      });
-}
-
-template <class Response, class Request>
-void Report(Channel& channel, const char* method, Request request, const ExchangePtr& exchange,
-            Json (*convert)(const Response&)) {
-  ReportWith<Response>(channel, method, std::move(request), exchange, convert);
+  CallUnary(channel, method, std::move(options), std::move(request),
+            [exchange, convert = std::move(convert)](const auto& response) {
+              exchange->Reply(response.ok() ? JsonResponse(200, convert(**response))
+                                            : ErrorResponse(response.status()));
+            });
 }
 
 rollout::NetworkNames NetworkNamesOf(const View& view) {
   rollout::NetworkNames out;
-  (void)view.FindMessages(Table::kNetwork, By::All(), [&out](const MessagePtr& message) {
-    const auto& network = static_cast<const pb::Network&>(*message);
+  (void)view.ForEach<pb::Network>(By::All(), [&out](const pb::Network& network) {
     out[network.id()] = network.spec().annotations().name();
-    return true;
   });
   return out;
 }
@@ -217,8 +210,8 @@ Json ReleasesToJson(const api::ListReleasesResponse& response, const rollout::Ne
 void ReportReleases(Channel& channel, const View& view, const ExchangePtr& exchange) {
   api::ListReleasesRequest request;
   request.set_stack(base::StatusText(exchange->request().Query("stack")));
-  ReportWith<api::ListReleasesResponse>(
-      channel, "/swarmd.v1.Releases/ListReleases", std::move(request), exchange,
+  Report(
+      channel, api::Releases::kListReleases, std::move(request), exchange,
       [names = NetworkNamesOf(view)](const auto& listed) { return ReleasesToJson(listed, names); });
 }
 
@@ -242,7 +235,7 @@ void ReportUsage(Channel& channel, const ExchangePtr& exchange) {
     return exchange->Reply(
         ErrorResponse(400, "name 1 to 200 services, tasks or nodes, all of one kind"));
   }
-  Report(channel, "/swarmd.v1.Usage/GetUsage", std::move(request), exchange, UsageToJson);
+  Report(channel, api::Usage::kGetUsage, std::move(request), exchange, UsageToJson);
 }
 
 void ReportHistory(Channel& channel, const std::string& service_id, const View& view,
@@ -252,24 +245,21 @@ void ReportHistory(Channel& channel, const std::string& service_id, const View& 
   request.set_object(service_id);
   request.set_changes(true);
   request.set_limit(kHistoryLength);
-  ReportWith<api::ListRecordsResponse>(
-      channel, "/swarmd.v1.Audit/ListRecords", std::move(request), exchange,
+  Report(
+      channel, api::Audit::kListRecords, std::move(request), exchange,
       [names = NetworkNamesOf(view)](const auto& listed) { return HistoryToJson(listed, names); });
 }
 
 void ReportDomains(Channel& channel, const ExchangePtr& exchange) {
-  Report(channel, "/swarmd.v1.Gateway/ListDomains", api::ListDomainsRequest(), exchange,
-         DomainsToJson);
+  Report(channel, api::Gateway::kListDomains, {}, exchange, DomainsToJson);
 }
 
 void ReportBackups(Channel& channel, const ExchangePtr& exchange) {
-  Report(channel, "/swarmd.v1.BackupRepository/GetCoverage", api::GetCoverageRequest(), exchange,
-         BackupsToJson);
+  Report(channel, api::BackupRepository::kGetCoverage, {}, exchange, BackupsToJson);
 }
 
 void ReportProblems(Channel& channel, const ExchangePtr& exchange) {
-  Report(channel, "/swarmd.v1.Problems/ListProblems", api::ListProblemsRequest(), exchange,
-         ProblemsToJson);
+  Report(channel, api::Problems::kListProblems, {}, exchange, ProblemsToJson);
 }
 
 }  // namespace swarm::webview

@@ -1,6 +1,7 @@
 #include "rollback_plan.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,37 +10,31 @@
 #include "domains/protection.h"
 #include "rollout/plan_text.h"
 #include "rollout/rollback.h"
-#include "swarmd/v1/local_volumes.pb.h"
+#include "swarmd/v1/images.calls.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmd/v1/releases.calls.h"
 
 namespace swarm::webview {
 namespace {
 
 namespace api = ::swarmd::v1;
-template <class Response>
-using Answer = Result<std::shared_ptr<const Response>>;
 
 // `services` gets the stack's services, to which the plan points.
 Result<rollout::ServicePlan> PlanFromStore(const api::Release& target, const api::Release& newest,
                                            rollout::TagDigests tags, const View& view,
                                            rollout::Services* services) {
-  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
-    const auto& service = static_cast<const pb::Service&>(*message);
+  (void)view.ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
     if (rollout::IsServiceOf(target.stack(), service)) *services->Add() = service;
-    return true;
   });
   rollout::RollbackFacts facts{.services = *services, .tags = std::move(tags), .newest = &newest};
   for (const auto& [name, service] : newest.services()) {
     if (service.completed() && rollout::RanOnce(service)) facts.completed.insert(service.id());
   }
-  (void)view.FindMessages(Table::kNetwork, By::All(), [&](const MessagePtr& message) {
-    const auto& network = static_cast<const pb::Network&>(*message);
+  (void)view.ForEach<pb::Network>(By::All(), [&](const pb::Network& network) {
     facts.names[network.id()] = rollout::NameOf(network);
-    return true;
   });
-  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     facts.names[node.id()] = node.description().hostname();
-    return true;
   });
   SWARM_ASSIGN_OR_RETURN(rollout::ServicePlan plan, rollout::PlanRollback(target, facts));
   if (!plan.errors.empty()) return Status(Code::kFailedPrecondition, plan.errors.front());
@@ -58,7 +53,7 @@ api::DataPlanRequest DataPlanRequestOf(const std::string& stack, const rollout::
   return request;
 }
 
-void AddDataNotices(const Answer<api::DataPlan>& data, Json* out) {
+void AddDataNotices(const Result<std::shared_ptr<const api::DataPlan>>& data, Json* out) {
   if (!data.ok()) {
     if (data.status().code() == Code::kUnimplemented) return;
     return (*out)["warnings"].push_back("the effect on volumes is unknown: " +
@@ -73,19 +68,29 @@ void AddDataNotices(const Answer<api::DataPlan>& data, Json* out) {
   }
 }
 
-Status AnswerWithPlan(const Actor& actor, const StoreHandle& store,
-                      const rollout::Releases& releases, rollout::TagDigests tags,
-                      const ExchangePtr& exchange) {
-  const auto target = std::ranges::find_if(releases, [&](const api::Release& release) {
-    return std::to_string(release.number()) == exchange->request().Query("release");
-  });
-  if (target == releases.end()) return {Code::kNotFound, "the stack has no such release"};
-  const ViewPtr view = store.Read();
-  if (!view) return {Code::kUnavailable, "this manager is stopping"};
+}  // namespace
+
+Async<Result<Json>> PreviewRollback(Actor actor, const Store& store, std::string stack,
+                                    std::string release) {
+  // Refuse viewers, because the plan is computed from the store, including values hidden from them.
+  if (actor.caller.role == access::Role::kViewer)
+    co_return Status(Code::kPermissionDenied, "a viewer cannot roll a stack back");
+  api::ListReleasesRequest request;
+  request.set_stack(base::StatusText(stack));
+  // ListReleases returns no releases for a stack that the caller may not see.
+  SWARM_CO_ASSIGN_OR_RETURN(const auto listed,
+                            co_await actor.Call(api::Releases::kListReleases, std::move(request)));
+  const rollout::Releases& releases = listed->releases();
+  const auto target = std::ranges::find(
+      releases, release, [](const api::Release& one) { return std::to_string(one.number()); });
+  if (target == releases.end()) co_return Status(Code::kNotFound, "the stack has no such release");
+  const auto images = co_await actor.Call(api::Images::kListImages, api::ListImagesRequest());
+  rollout::TagDigests tags = images.ok() ? rollout::DigestsOfTags(**images) : rollout::TagDigests();
   const api::Release& newest = *releases.rbegin();
   rollout::Services services;
-  SWARM_ASSIGN_OR_RETURN(rollout::ServicePlan plan,
-                         PlanFromStore(*target, newest, std::move(tags), *view, &services));
+  SWARM_CO_ASSIGN_OR_RETURN(
+      rollout::ServicePlan plan,
+      PlanFromStore(*target, newest, std::move(tags), *store.Read(), &services));
   const std::vector<std::string> notes = rollout::DescribeEffects(&plan);
   std::vector<std::string> lines = rollout::SparedLines(plan);
   for (std::string& line : rollout::ServiceLines(plan, {})) lines.push_back(std::move(line));
@@ -100,40 +105,10 @@ Status AnswerWithPlan(const Actor& actor, const StoreHandle& store,
     for (const std::string& text : domains::ProtectionWarnings(step.stored->spec(), step.spec))
       out["warnings"].push_back(text);
   }
-  Call<api::DataPlan>(
-      actor, "GetDataPlan", DataPlanRequestOf(target->stack(), plan),
-      [exchange, out = std::move(out)](const Answer<api::DataPlan>& data) mutable {
-        AddDataNotices(data, &out);
-        exchange->Reply(JsonResponse(200, out));
-      },
-      "/swarmd.v1.LocalVolumes/");
-  return Status::Ok();
-}
-
-}  // namespace
-
-void ReportRollbackPlan(const Actor& actor, std::shared_ptr<const StoreHandle> store,
-                        const ExchangePtr& exchange) {
-  // Refuse viewers, because the plan is computed from the store, including values hidden from them.
-  if (actor.caller.role == access::Role::kViewer)
-    return exchange->Reply(ErrorResponse(403, "a viewer cannot roll a stack back"));
-  api::ListReleasesRequest request;
-  request.set_stack(base::StatusText(exchange->request().Query("stack")));
-  // ListReleases returns no releases for a stack that the caller may not see.
-  const auto on_releases = [actor, store = std::move(store),
-                            exchange](const Answer<api::ListReleasesResponse>& listed) {
-    if (!listed.ok()) return exchange->Reply(ErrorResponse(listed.status()));
-    const auto on_images = [=](const Answer<api::ListImagesResponse>& images) {
-      const Status status = AnswerWithPlan(
-          actor, *store, (*listed)->releases(),
-          images.ok() ? rollout::DigestsOfTags(**images) : rollout::TagDigests(), exchange);
-      if (!status.ok()) exchange->Reply(ErrorResponse(status));
-    };
-    Call<api::ListImagesResponse>(actor, "ListImages", api::ListImagesRequest(), on_images,
-                                  "/swarmd.v1.Images/");
-  };
-  Call<api::ListReleasesResponse>(actor, "ListReleases", std::move(request), on_releases,
-                                  "/swarmd.v1.Releases/");
+  const auto data = co_await actor.Call(api::LocalVolumes::kGetDataPlan,
+                                        DataPlanRequestOf(target->stack(), plan));
+  AddDataNotices(data, &out);
+  co_return out;
 }
 
 }  // namespace swarm::webview

@@ -1,16 +1,16 @@
 // Previews the rollback of a stack, in the words of `swarmctl stack rollback --dry-run`.
 #pragma once
 
-#include <memory>
+#include <string>
 
 #include "actor.h"
-#include "logs.h"
 #include "responses.h"
+#include "swarm/store.h"
 
 namespace swarm::webview {
 
-// The request has the parameters `stack` and `release`. Nothing is changed.
-void ReportRollbackPlan(const Actor& actor, std::shared_ptr<const StoreHandle> store,
-                        const ExchangePtr& exchange);
+// Nothing is changed. `release` is the number of the release to return to.
+Async<Result<Json>> PreviewRollback(Actor actor, const Store& store, std::string stack,
+                                    std::string release);
 
 }  // namespace swarm::webview

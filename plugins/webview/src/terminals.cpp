@@ -6,7 +6,8 @@
 #include "base/encoding.h"
 #include "base/json.h"
 #include "event_stream.h"
-#include "swarmd/v1/task_streams.pb.h"
+#include "swarm/rpc_typed.h"
+#include "swarmd/v1/task_streams.calls.h"
 #include "token.h"
 
 namespace swarm::webview {
@@ -52,13 +53,13 @@ void Terminals::Open(Channel& channel, const access::Caller& caller, const std::
   exec.add_env("TERM=xterm");
   exec.set_standard_input(true);
   ReadSize(body, exec.mutable_terminal());
-  auto call = channel.Open("/swarmd.v1.TaskStreams/Exec", {});
-  call->Send(Payload::Of(std::move(request)), [](bool) {});
+  const auto call = OpenStream(channel, swarmd::v1::TaskStreams::kExec);
+  call.Send(std::move(request));
 
   const std::string id = NewToken(*random_);
-  sessions_[id] = {OwnerOf(caller), call, exchange};
+  sessions_[id] = {OwnerOf(caller), call.untyped(), exchange};
   if (!timer_) timer_ = loop_.After(kKeepAlivePeriod, [this] { KeepAlive(); });
-  SendAsEvents(std::move(call), exchange, [id](const Payload& payload) -> Result<std::string> {
+  SendAsEvents(call.untyped(), exchange, [id](const Payload& payload) -> Result<std::string> {
     SWARM_ASSIGN_OR_RETURN(const auto response, payload.As<swarmd::v1::TaskStreamResponse>());
     std::string events;
     if (response->started()) events += ServerEvent("started", id);

@@ -5,6 +5,7 @@
 
 #include "base/encoding.h"
 #include "base/strings.h"
+#include "base/text_file.h"
 #include "swarm/files.h"
 
 namespace swarm::webview {
@@ -36,13 +37,10 @@ Result<std::string> ReadToken(InstanceContext& context) {
     }
   }
   if (!text.ok()) return text.status().WithContext("token_file");
-  // Remove what editors on Windows add: a byte order mark, and in UTF-16 a zero byte for each
-  // character.
-  for (const std::string_view mark : {"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"}) {
-    if (text->starts_with(mark)) text->erase(0, mark.size());
-  }
-  std::erase(*text, '\0');
-  std::string token(base::Trim(*text));
+  std::string token(base::Trim(base::TextOfFile(*text)));
+  if (token.contains('\0'))
+    return Status(Code::kInvalidArgument,
+                  "token_file: " + path + " has zero bytes; save it as UTF-8");
   if (token.size() < kShortestToken) {
     return Status(Code::kInvalidArgument,
                   "token_file: " + path + " must contain at least " +

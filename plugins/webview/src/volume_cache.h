@@ -7,17 +7,16 @@
 #include <string>
 #include <vector>
 
+#include "coroutines/async.h"
 #include "lists.h"
 #include "swarm/rpc.h"
-#include "swarm/runtime.h"
-#include "swarmd/v1/local_volumes.pb.h"
 
 namespace swarm::webview {
 
 // Threading: [loop].
 class VolumeCache {
  public:
-  explicit VolumeCache(std::shared_ptr<Loop> loop);
+  explicit VolumeCache(AsyncScope& scope) : scope_(scope) {}
 
   // Returns the leader's notices about the volumes of all services, such as "a task waits for its
   // data". While there is no leader, the last notices received remain.
@@ -28,29 +27,25 @@ class VolumeCache {
   // Passes `done` the volumes that the caller may see.
   void List(const std::shared_ptr<Channel>& own, const access::Caller& caller,
             Function<void(const Status&, const VolumeParts&)> done);
-  // Drops all pending callbacks. Call this after the loop has stopped.
+  // Drops all pending callbacks. Call this after the scope has been closed.
   void Close();
 
  private:
   struct Listing {
-    std::shared_ptr<ClientStream> stream;  // null once the stream has ended
     Status status;
     VolumeParts parts;
-    std::vector<Function<void(const Status&, const VolumeParts&)>> waiting;
-    std::unique_ptr<Timer> expiry;
+    std::vector<Function<void(const Status&, const VolumeParts&)>> waiting;  // empty once complete
   };
 
-  void OnNotices(
-      const Result<std::shared_ptr<const swarmd::v1::ListVolumeNoticesResponse>>& answer);
+  // These fetch an answer, and end when it has expired.
+  Async<Status> KeepNotices(Channel& own);
+  Async<Status> KeepListing(std::shared_ptr<Channel> channel, std::string key);
   void ReleaseWaiting();
-  void ReadPart(const std::string& key);
-  void OnPart(const std::string& key, const Result<std::optional<Payload>>& payload);
 
-  const std::shared_ptr<Loop> loop_;
+  AsyncScope& scope_;
   NoticesByService notices_;
   bool notices_due_ = true;
-  std::vector<Function<void()>> waiting_;  // callbacks that wait for the notices
-  std::unique_ptr<Timer> notice_timer_;
+  std::vector<Function<void()>> waiting_;    // callbacks that wait for the notices
   std::map<std::string, Listing> listings_;  // by caller
 };
 

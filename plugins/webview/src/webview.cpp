@@ -1,5 +1,6 @@
 #include "webview.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <openssl/crypto.h>
 
 #include <optional>
@@ -11,7 +12,7 @@
 #include "rollback_plan.h"
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
-#include "swarmd/v1/webview.pb.h"
+#include "swarmd/v1/webview.calls.h"
 #include "token.h"
 
 namespace swarm::webview {
@@ -62,6 +63,16 @@ bool NamesServiceOr(const http::ServerRequest& request, const char* other) {
   return !base::Trim(request.Query(request.query.contains("service") ? "service" : other)).empty();
 }
 
+Async<Status> ReplyWith(Async<Result<Json>> work, ExchangePtr exchange) {
+  Result<Json> result = Status(Code::kUnavailable, "this manager is stopping");
+  // This also runs if the coroutine is destroyed.
+  const absl::Cleanup reply = [&] {
+    exchange->Reply(result.ok() ? JsonResponse(200, *result) : ErrorResponse(result.status()));
+  };
+  result = co_await work;
+  co_return Status::Ok();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Webview>> Webview::Create(InstanceContext& context) {
@@ -85,9 +96,10 @@ Webview::Webview(InstanceContext& context, PageServer& server, Store& store, Con
       // Use a blocking loop: the first request for a service sorts its tasks, which would hold up a
       // shared loop.
       loop_(context.runtime().NewLoop("webview", LoopKind::kBlocking)),
+      scope_(loop_, context.logger()),
       monitor_(task_counts::FindMonitor(context, store)),
       live_(store, context.runtime().clock(), *loop_),
-      volumes_(loop_),
+      volumes_(scope_),
       terminals_(context.runtime().NewRandom(), *loop_),
       failed_logins_(context.Find<audit::Recorder>(), *loop_) {}
 
@@ -112,16 +124,16 @@ Status Webview::Attach() {
 }
 
 Status Webview::RegisterLink() {
-  auto handler = MakeUnaryHandler<swarmd::v1::GetLinkRequest>(
-      [url = server_.url(), token = token_](const CallContextPtr&, const auto&, UnaryReply reply) {
-        if (!url.ok()) return reply(url.status());
-        swarmd::v1::GetLinkResponse response;
-        response.set_url(*url);
-        response.set_token(token);
-        reply(Payload::Of(std::move(response)));
-      });
+  auto serve = [url = server_.url(), token = token_](const CallContextPtr&, const auto&,
+                                                     UnaryReply reply) {
+    if (!url.ok()) return reply(url.status());
+    swarmd::v1::GetLinkResponse response;
+    response.set_url(*url);
+    response.set_token(token);
+    reply(Payload::Of(std::move(response)));
+  };
   SWARM_ASSIGN_OR_RETURN(
-      link_, context_.router().Register("/swarmd.v1.WebView/GetLink", std::move(handler)));
+      link_, RegisterMethod(context_.router(), swarmd::v1::WebView::kGetLink, std::move(serve)));
   return Status::Ok();
 }
 
@@ -130,6 +142,7 @@ void Webview::Stop(Function<void()> done) noexcept {
     link_.reset();
     server_.SetHandler(nullptr);
     loop_->Stop();
+    scope_.Close();
     monitor_.reset();
     live_.Close();
     volumes_.Close();
@@ -195,9 +208,7 @@ void Webview::Change(const ExchangePtr& exchange, const access::Caller& caller,
   if (object.kind == "tasks" && object.part == "exec") {
     return terminals_.Open(*access::ChannelAs(channel_, caller), caller, object.id, exchange);
   }
-  RunAction(channel_, caller, path, exchange->request().body, [exchange](const Status& status) {
-    exchange->Reply(status.ok() ? JsonResponse(200, Json::object()) : ErrorResponse(status));
-  });
+  scope_.Spawn(ReplyWith(RunAction({*channel_, caller}, path, exchange->request().body), exchange));
 }
 
 void Webview::Show(const ExchangePtr& exchange, const access::Caller& caller,
@@ -207,8 +218,11 @@ void Webview::Show(const ExchangePtr& exchange, const access::Caller& caller,
   if (!range.ok()) return exchange->Reply(ErrorResponse(range.status()));
   if (path == "/changes") return live_.Listen(exchange, caller, grants_);
   if (path == "/domains") return ReportDomains(*access::ChannelAs(channel_, caller), exchange);
-  if (path == "/rollback-plan")
-    return ReportRollbackPlan({channel_, caller}, store_handle_, exchange);
+  if (path == "/rollback-plan") {
+    auto preview = PreviewRollback({*channel_, caller}, store_, std::string(request.Query("stack")),
+                                   std::string(request.Query("release")));
+    return scope_.Spawn(ReplyWith(std::move(preview), exchange));
+  }
   if (path == "/backups") return ReportBackups(*access::ChannelAs(channel_, caller), exchange);
   if (path == "/problems") return ReportProblems(*access::ChannelAs(channel_, caller), exchange);
   if (path == "/usage") return ReportUsage(*access::ChannelAs(channel_, caller), exchange);

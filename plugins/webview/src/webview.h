@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "access/authenticator.h"
+#include "coroutines/async.h"
 #include "failed_logins.h"
 #include "lists.h"
 #include "live.h"
@@ -56,6 +57,7 @@ class Webview final : public Provides<void> {
   access::Authenticator* grants_ = nullptr;  // null if the node does not run the plugin `access`
   std::string token_;
   const std::shared_ptr<Loop> loop_;
+  AsyncScope scope_;
   std::shared_ptr<task_counts::Monitor> monitor_;  // null after Stop
   Live live_;
   VolumeCache volumes_;

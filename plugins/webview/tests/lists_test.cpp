@@ -404,7 +404,8 @@ TEST_F(ListsTest, AnUnreachableLeaderDelaysPagesBrieflyAndItsNoticesStay) {
     std::vector<Function<void(Result<Payload>)>> calls;
   } leader;
   const std::shared_ptr<Loop> loop = runtime_.NewLoop("cache", LoopKind::kShared);
-  VolumeCache cache(loop);
+  AsyncScope scope(loop, Logger());
+  VolumeCache cache(scope);
   int answered = 0;
   const auto ask = [&] {
     loop->Post([&] { cache.RefreshNotices(leader, [&answered] { ++answered; }); });

@@ -169,8 +169,8 @@ Result<std::vector<Object>> Select(const ReferenceState& state, Table table, con
 }
 
 template <class Interface>
-Status StateReader<Interface>::FindMessages(
-    Table table, const By& by, Function<bool(const MessagePtr&)> visit) const noexcept {
+Status StateReader<Interface>::FindMessages(Table table, const By& by,
+                                            Function<bool(const MessagePtr&)> visit) const {
   if (table == Table::kTask) return {Code::kInvalidArgument, "tasks are found with FindTasks"};
   SWARM_ASSIGN_OR_RETURN(const std::vector<Object> found, Select(state_, table, by));
   for (const Object& object : found) {
@@ -180,8 +180,7 @@ Status StateReader<Interface>::FindMessages(
 }
 
 template <class Interface>
-Status StateReader<Interface>::FindTasks(const By& by,
-                                         Function<bool(const TaskPtr&)> visit) const noexcept {
+Status StateReader<Interface>::FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const {
   SWARM_ASSIGN_OR_RETURN(const std::vector<Object> found, Select(state_, Table::kTask, by));
   for (const Object& object : found) {
     if (!visit(object.task)) break;

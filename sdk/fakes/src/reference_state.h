@@ -47,8 +47,8 @@ class StateReader : public Interface {
     return found == state_.table(Table::kTask).end() ? nullptr : found->second.task;
   }
   Status FindMessages(Table table, const By& by,
-                      Function<bool(const MessagePtr&)> visit) const noexcept override;
-  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const noexcept override;
+                      Function<bool(const MessagePtr&)> visit) const override;
+  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const override;
   std::size_t Count(Table table) const noexcept override { return state_.table(table).size(); }
   const ReferenceState& state() const { return state_; }
 

@@ -43,7 +43,7 @@ class World::Runner {
     // Skip the events of other tables. A watch delivers whole commits, so such events may occur.
     if (event.table != Table::kNode) return;
     // A node that is up again continues its tasks.
-    const auto& node = static_cast<const pb::Node&>(*event.object);
+    const auto& node = *event.As<pb::Node>();
     (void)world_.view()->FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {
       Advance(task);
       return true;

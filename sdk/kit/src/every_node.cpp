@@ -30,17 +30,17 @@ class NodeUnit final : public Provides<WorkerDuty> {
       : host_(host), scope_(scope), make_(make) {}
   ~NodeUnit() override { End(); }
 
-  void Start(Function<void(Status)> done) noexcept override {
+  void Start(Function<void(Status)> done) override {
     if (scope_ == Scope::kManager) BeginDuty(host_.node(), nullptr);
     done(Status::Ok());
   }
-  void Stop(Function<void()> done) noexcept override { EndDuty(std::move(done)); }
-  void BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> managers) noexcept override {
+  void Stop(Function<void()> done) override { EndDuty(std::move(done)); }
+  void BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> managers) override {
     End();
     NodeContext& context = context_.emplace(host_, node, std::move(managers));
     context.loop()->Post([this, &context] { logic_ = make_(context); });
   }
-  void EndDuty(Function<void()> done) noexcept override {
+  void EndDuty(Function<void()> done) override {
     End();
     done();
   }

@@ -14,7 +14,8 @@
 #include "kit/caller.h"
 #include "swarm/gateway.h"
 #include "swarm/times.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmd/v1/releases.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::kit {
 namespace {
@@ -87,12 +88,12 @@ bool HasStoppingTasks(const Reader& store, const By& by, WallTime now) {
   });
 }
 
-template <class Request, class Object>
-Removal RemovalOf(const Object& object, const std::string& kind, const std::string& method,
-                  std::string* (Request::*id)()) {
+template <class Request, class Response, class Object>
+Removal RemovalOf(const Object& object, const std::string& kind,
+                  UnaryMethod<Request, Response> method, std::string* (Request::*id)()) {
   Request request;
   *(request.*id)() = object.id();
-  return {kind + " " + object.spec().annotations().name(), "/docker.swarmkit.v1.Control/" + method,
+  return {kind + " " + object.spec().annotations().name(), method.path,
           Payload::Of(std::move(request))};
 }
 
@@ -110,7 +111,7 @@ std::vector<Removal> RemovableServices(const Reader& store, const std::string& s
   std::vector<Removal> removals;
   for (const auto& service : services) {
     if (needed.contains(service->spec().annotations().name())) continue;
-    removals.push_back(RemovalOf(*service, "service", "RemoveService",
+    removals.push_back(RemovalOf(*service, "service", pb::Control::kRemoveService,
                                  &pb::RemoveServiceRequest::mutable_service_id));
   }
   return removals;
@@ -120,16 +121,16 @@ std::vector<Removal> RemovableResources(const Reader& store, const std::string& 
                                         WallTime now) {
   std::vector<Removal> removals;
   for (const auto& secret : ObjectsOf<pb::Secret>(store, stack)) {
-    removals.push_back(
-        RemovalOf(*secret, "secret", "RemoveSecret", &pb::RemoveSecretRequest::mutable_secret_id));
+    removals.push_back(RemovalOf(*secret, "secret", pb::Control::kRemoveSecret,
+                                 &pb::RemoveSecretRequest::mutable_secret_id));
   }
   for (const auto& config : ObjectsOf<pb::Config>(store, stack)) {
-    removals.push_back(
-        RemovalOf(*config, "config", "RemoveConfig", &pb::RemoveConfigRequest::mutable_config_id));
+    removals.push_back(RemovalOf(*config, "config", pb::Control::kRemoveConfig,
+                                 &pb::RemoveConfigRequest::mutable_config_id));
   }
   for (const auto& network : ObjectsOf<pb::Network>(store, stack)) {
     if (HasStoppingTasks(store, By::ReferencedNetwork(network->id()), now)) continue;
-    removals.push_back(RemovalOf(*network, "network", "RemoveNetwork",
+    removals.push_back(RemovalOf(*network, "network", pb::Control::kRemoveNetwork,
                                  &pb::RemoveNetworkRequest::mutable_network_id));
   }
   return removals;
@@ -172,16 +173,17 @@ void SendAll(ComponentContext& context, std::vector<Removal> removals, Status fi
 void RemoveServices(ComponentContext& context, const std::string& stack, Reconciler::Done done) {
   google::protobuf::StringValue request;  // serialises like a ListReleasesRequest
   request.set_value(stack);
-  CallNode(
-      context, "/swarmd.v1.Releases/ListReleases", Payload::FromBytes(request.SerializeAsString()),
-      [&context, stack, done = std::move(done)](const Result<Payload>& releases) mutable {
-        // Without the plugin `releases`, no dependencies are known.
-        if (!releases.ok() && releases.status().code() != Code::kUnimplemented)
-          return done(releases.status().WithContext("stack " + stack + " cannot be removed"));
-        const auto dependencies = releases.ok() ? DependenciesIn(*releases) : Dependencies();
-        SendAll(context, RemovableServices(*context.Read(), stack, dependencies, context.Now()),
-                Status::Ok(), std::move(done));
-      });
+  CallNode(context, swarmd::v1::Releases::kListReleases.path,
+           Payload::FromBytes(request.SerializeAsString()),
+           [&context, stack, done = std::move(done)](const Result<Payload>& releases) mutable {
+             // Without the plugin `releases`, no dependencies are known.
+             if (!releases.ok() && releases.status().code() != Code::kUnimplemented)
+               return done(releases.status().WithContext("stack " + stack + " cannot be removed"));
+             const auto dependencies = releases.ok() ? DependenciesIn(*releases) : Dependencies();
+             SendAll(context,
+                     RemovableServices(*context.Read(), stack, dependencies, context.Now()),
+                     Status::Ok(), std::move(done));
+           });
 }
 
 }  // namespace

@@ -1,9 +1,8 @@
 #include "kit/text.h"
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 
+#include "base/time_text.h"
 #include "gotext/runes.h"
 #include "swarm/times.h"
 
@@ -20,13 +19,7 @@ std::string PrintableLine(std::string_view text, std::size_t longest) {
   return text.empty() ? out : out + "…";
 }
 
-std::string DateText(WallTime time) {
-  const std::time_t seconds = ToTaskTime(time).seconds;
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  std::array<char, 40> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M UTC", &parts)};
-}
+std::string DateText(WallTime time) { return base::MinuteText(ToTaskTime(time).seconds); }
 
 Status CheckName(std::string_view name, const std::string& whose) {
   constexpr std::size_t kLongestName = 40;

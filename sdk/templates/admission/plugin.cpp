@@ -24,10 +24,10 @@ class ReplicaLimit final : public swarm::Provides<swarm::Admission> {
   static swarm::Result<std::unique_ptr<ReplicaLimit>> Create(swarm::InstanceContext& context) {
     return std::make_unique<ReplicaLimit>(context.settings().GetInteger("replicas"));
   }
-  void Start(swarm::Function<void(Status)> done) noexcept override { done(Status::Ok()); }
-  void Stop(swarm::Function<void()> done) noexcept override { done(); }
+  void Start(swarm::Function<void(Status)> done) override { done(Status::Ok()); }
+  void Stop(swarm::Function<void()> done) override { done(); }
 
-  Status Check(const swarm::ServiceRequest& request) noexcept override {
+  Status Check(const swarm::ServiceRequest& request) override {
     const std::uint64_t wanted = request.spec.replicated().replicas();
     // A service that already exceeds the limit may keep its replicas.
     const std::uint64_t had = request.stored ? request.stored->replicated().replicas() : 0;

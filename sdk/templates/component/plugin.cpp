@@ -50,7 +50,7 @@ class Expiry final : public swarm::ComponentLogic {
   void OnCommit(const swarm::Commit& commit) override {
     for (const swarm::Event& event : commit.events) {
       if (event.table != swarm::Table::kService) continue;
-      const auto& service = static_cast<const pb::Service&>(*event.object);
+      const auto& service = *event.As<pb::Service>();
       if (event.change == swarm::Change::kRemove) {
         timers_.erase(service.id());
       } else {

@@ -7,7 +7,7 @@
 #include <swarm/files.h>
 #include <swarm/times.h>
 
-#include "example/reboots.pb.h"
+#include "example/reboots.calls.h"
 
 namespace example {
 namespace {
@@ -43,7 +43,8 @@ class Reporter {
   kit::ManagerStream<RebootReport, RebootQuestion> stream_{
       context_.loop(),
       context_.host().logger(),
-      {.method = "/example.Reboots/ReportReboots"},
+      example::Reboots::kReportReboots,
+      {},
       [this](const auto& /*question*/) { Report(); }};
   std::unique_ptr<Timer> timer_;
 };
@@ -52,18 +53,18 @@ class Reporter {
 class Collector final : public ComponentLogic {
  public:
   Collector(ComponentContext& context, Router& router)
-      : context_(context), methods_(context, router, "example.Reboots") {}
+      : context_(context), methods_(context, router) {}
 
   void Begin(const ViewPtr& view) override {
     reconciler_.EnqueueAll(kReboots.Keys(*view));
-    methods_.Add("ReportReboots", nodes_.Handler());
-    methods_.Add("ListReboots", this, &Collector::List);
-    methods_.Add("CheckReboots", this, &Collector::Check);
+    methods_.Add(example::Reboots::kReportReboots, nodes_.Handler());
+    methods_.Add(example::Reboots::kListReboots, this, &Collector::List);
+    methods_.Add(example::Reboots::kCheckReboots, this, &Collector::Check);
   }
   void OnCommit(const Commit& commit) override {
     for (const Event& event : commit.events) {
       if (event.table == Table::kNode && event.change == Change::kRemove)
-        reconciler_.Enqueue(static_cast<const pb::Node&>(*event.object).id());
+        reconciler_.Enqueue(event.As<pb::Node>()->id());
     }
   }
 

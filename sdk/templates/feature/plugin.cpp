@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-#include "example/expiry.pb.h"
+#include "example/expiry.calls.h"
 
 namespace example {
 namespace {
@@ -38,12 +38,12 @@ bool HasServiceNewerThan(const View& view, const std::string& stack, WallTime ti
 class Feature final : public ComponentLogic {
  public:
   Feature(ComponentContext& context, Router& router)
-      : context_(context), methods_(context, router, "example.Expiries") {}
+      : context_(context), methods_(context, router) {}
 
   void Begin(const ViewPtr& view) override {
     reconciler_.EnqueueAll(kExpiries.Keys(*view));
-    methods_.Add("SetExpiry", this, &Feature::Set);
-    methods_.Add("ListExpiries", this, &Feature::List);
+    methods_.Add(example::Expiries::kSetExpiry, this, &Feature::Set);
+    methods_.Add(example::Expiries::kListExpiries, this, &Feature::List);
   }
   void OnCommit(const Commit& commit) override {
     reconciler_.EnqueueAll(kExpiries.Changed(commit));

@@ -37,9 +37,9 @@ class TeamJudge final : public swarm::NodeJudge {
   TeamJudge(std::string label, std::string_view team) : label_(std::move(label)), team_(team) {}
 
   // The task's error then says "no suitable node (used by another team on 3 nodes)".
-  std::string_view reason() const noexcept override { return "used by another team"; }
+  std::string_view reason() const override { return "used by another team"; }
 
-  Fit Judge(const swarm::NodeFacts& node) noexcept override {
+  Fit Judge(const swarm::NodeFacts& node) override {
     Fit fit = Fit::kYes;
     node.VisitTasks([&](const swarm::Task& task) {
       const std::string_view team = TeamOf(task, label_);
@@ -60,12 +60,12 @@ class TeamFilter final : public swarm::Provides<swarm::PlacementFilter> {
   static Result<std::unique_ptr<TeamFilter>> Create(swarm::InstanceContext& context) {
     return std::make_unique<TeamFilter>(context.settings().GetString("label"));
   }
-  void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
-  void Stop(Function<void()> done) noexcept override { done(); }
+  void Start(Function<void(Status)> done) override { done(Status::Ok()); }
+  void Stop(Function<void()> done) override { done(); }
 
-  std::string_view name() const noexcept override { return "placement-template"; }
+  std::string_view name() const override { return "placement-template"; }
   // Called once for each version of a service, not for each task. A null judge accepts all nodes.
-  Result<std::unique_ptr<swarm::NodeJudge>> JudgeFor(const swarm::Task& task) noexcept override {
+  Result<std::unique_ptr<swarm::NodeJudge>> JudgeFor(const swarm::Task& task) override {
     const std::string_view team = TeamOf(task, label_);
     if (team.empty()) return std::unique_ptr<swarm::NodeJudge>();
     return std::unique_ptr<swarm::NodeJudge>(std::make_unique<TeamJudge>(label_, team));
@@ -80,11 +80,11 @@ class MostMemory final : public swarm::Provides<swarm::PlacementRanking> {
   static Result<std::unique_ptr<MostMemory>> Create(swarm::InstanceContext&) {
     return std::make_unique<MostMemory>();
   }
-  void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
-  void Stop(Function<void()> done) noexcept override { done(); }
+  void Start(Function<void(Status)> done) override { done(Status::Ok()); }
+  void Stop(Function<void()> done) override { done(); }
 
-  std::string_view name() const noexcept override { return "most-memory"; }
-  double CostOf(const swarm::NodeFacts& node) noexcept override {
+  std::string_view name() const override { return "most-memory"; }
+  double CostOf(const swarm::NodeFacts& node) override {
     return -static_cast<double>(node.free_memory_bytes());
   }
 };

@@ -12,6 +12,8 @@
 #include <string_view>
 #include <utility>
 
+#include "swarmkit/v1/control.calls.h"
+
 namespace {
 
 using swarm::Result;
@@ -24,7 +26,7 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 };
 
 bool Changes(std::string_view method) {
-  constexpr std::string_view kControl = "/docker.swarmkit.v1.Control/";
+  constexpr std::string_view kControl = ::docker::swarmkit::v1::Control::kPathPrefix;
   if (!method.starts_with(kControl)) return false;
   method.remove_prefix(kControl.size());
   return !method.starts_with("Get") && !method.starts_with("List");

@@ -16,17 +16,12 @@
 #include "output/listing.h"
 #include "output/words.h"
 #include "pki/root_ca.h"
-#include "swarmd/v1/grants.pb.h"
+#include "swarmd/v1/grants.calls.h"
 
 namespace swarm::ctl {
 namespace {
 
 using ::swarmd::v1::Grant;
-
-template <class Response, class Request>
-Result<Response> CallGrants(Invocation& run, const std::string& method, const Request& request) {
-  return run.client.CallService<Response>("/swarmd.v1.Grants/" + method, request);
-}
 
 Result<Duration> ParseLifetime(const std::string& text) {
   constexpr std::uint64_t kMaxDays = 100'000;
@@ -120,8 +115,9 @@ Status IssueCredentials(Invocation& run, swarmd::v1::CreateGrantRequest request,
     SWARM_RETURN_IF_ERROR(folder.Create());
     SWARM_RETURN_IF_ERROR(folder.Write(kKeyFile, key.Pkcs8Pem()));
   }
-  SWARM_ASSIGN_OR_RETURN(const auto made, CallGrants<swarmd::v1::CreateGrantResponse>(
-                                              run, renews ? "RenewGrant" : "CreateGrant", request));
+  SWARM_ASSIGN_OR_RETURN(const auto made, run.client.Call(renews ? swarmd::v1::Grants::kRenewGrant
+                                                                 : swarmd::v1::Grants::kCreateGrant,
+                                                          request));
   if (!renews && ChangesRights(run) && !made.grant().has_permissions()) {
     return Bad(
         "this manager is too old for permissions and limits, and has created the grant without "
@@ -171,8 +167,7 @@ Status UpdateGrant(Invocation& run) {
       run.OneArgument("the grant's name is missing", "update takes exactly 1 argument"));
   if (!ChangesRights(run)) return run.Misused("name a change with --allow, --disallow or --limit");
   SWARM_RETURN_IF_ERROR(ReadRights(run, &request));
-  SWARM_RETURN_IF_ERROR(
-      CallGrants<swarmd::v1::UpdateGrantResponse>(run, "UpdateGrant", request).status());
+  SWARM_RETURN_IF_ERROR(run.client.Call(swarmd::v1::Grants::kUpdateGrant, request).status());
   run.out += request.name() + "\n";
   return Status::Ok();
 }
@@ -210,8 +205,7 @@ Status InspectGrant(Invocation& run) {
   if (run.arguments.size() > 1) return run.Misused("inspect takes at most 1 argument");
   swarmd::v1::GetGrantRequest request;
   if (!run.arguments.empty()) request.set_name(run.arguments.front());
-  SWARM_ASSIGN_OR_RETURN(const auto found,
-                         CallGrants<swarmd::v1::GetGrantResponse>(run, "GetGrant", request));
+  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call(swarmd::v1::Grants::kGetGrant, request));
   return ShowOne(run, found, [&] {
     Summarize(run, found);
     return Status::Ok();
@@ -231,8 +225,8 @@ std::vector<std::string> GrantRow(const Invocation& run, const Grant& grant) {
 Status ListGrants(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
-  SWARM_ASSIGN_OR_RETURN(auto found, CallGrants<swarmd::v1::ListGrantsResponse>(
-                                         run, "ListGrants", swarmd::v1::ListGrantsRequest()));
+  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call(swarmd::v1::Grants::kListGrants,
+                                                     swarmd::v1::ListGrantsRequest()));
   SortByName(found.mutable_grants(), [](const Grant& grant) { return grant.name(); });
   const std::vector<Column> columns = {"Name",
                                        "Role",
@@ -266,8 +260,7 @@ Status RevokeGrants(Invocation& run) {
   return run.ForEach("the grant's name is missing", [&run](const std::string& name) -> Status {
     swarmd::v1::RevokeGrantRequest request;
     request.set_name(name);
-    SWARM_RETURN_IF_ERROR(
-        CallGrants<swarmd::v1::RevokeGrantResponse>(run, "RevokeGrant", request).status());
+    SWARM_RETURN_IF_ERROR(run.client.Call(swarmd::v1::Grants::kRevokeGrant, request).status());
     run.out += name + "\n";
     return Status::Ok();
   });

@@ -9,6 +9,7 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "registry/reference.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -38,17 +39,15 @@ Result<std::string> OwnedName(const std::string& kind, const std::string& given)
 Status SetOwner(Client& client, const access::Owner& owner, const pb::Resource* record) {
   const pb::CreateResourceRequest wanted = access::NewOwnerRecord(owner);
   if (record == nullptr) {
-    const Status kind =
-        client.Call<pb::CreateExtensionResponse>("CreateExtension", access::NewOwnerKind())
-            .status();
+    const Status kind = client.Call(pb::Control::kCreateExtension, access::NewOwnerKind()).status();
     if (!kind.ok() && kind.code() != Code::kAlreadyExists) return kind;
-    return client.Call<pb::CreateResourceResponse>("CreateResource", wanted).status();
+    return client.Call(pb::Control::kCreateResource, wanted).status();
   }
   pb::UpdateResourceRequest update;
   update.set_resource_id(record->id());
   *update.mutable_resource_version() = record->meta().version();
   *update.mutable_annotations() = wanted.annotations();
-  return client.Call<pb::UpdateResourceResponse>("UpdateResource", update).status();
+  return client.Call(pb::Control::kUpdateResource, update).status();
 }
 
 Status ShowOwners(Invocation& run, const std::string& kind,
@@ -85,8 +84,7 @@ Status RunOwner(Invocation& run, const std::string& kind) {
     SWARM_ASSIGN_OR_RETURN(owner.name, OwnedName(kind, given));
     list.mutable_filters()->add_names(access::OwnerRecordName(kind, owner.name));
   }
-  SWARM_ASSIGN_OR_RETURN(const auto found,
-                         run.client.Call<pb::ListResourcesResponse>("ListResources", list));
+  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call(pb::Control::kListResources, list));
   const pb::Resource* record = found.resources().empty() ? nullptr : &found.resources(0);
   if (!sets_owner && !owner.name.empty() && record == nullptr) {
     return {Code::kNotFound, kind + " " + owner.name + " has no recorded owner\nhint: `swarmctl " +
@@ -98,8 +96,7 @@ Status RunOwner(Invocation& run, const std::string& kind) {
   } else {
     pb::RemoveResourceRequest remove;
     remove.set_resource_id(record->id());
-    SWARM_RETURN_IF_ERROR(
-        run.client.Call<pb::RemoveResourceResponse>("RemoveResource", remove).status());
+    SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveResource, remove).status());
   }
   run.out += owner.name + "\n";
   return Status::Ok();

@@ -15,7 +15,7 @@
 #include "manager/names_by_id.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
-#include "swarmd/v1/audit.pb.h"
+#include "swarmd/v1/audit.calls.h"
 #include "tasks/logs.h"
 
 namespace swarm::ctl {
@@ -38,8 +38,7 @@ Result<api::ListRecordsResponse> ListRecords(Invocation& run, api::ListRecordsRe
   if (limit == 0 || limit > kMostRecords) return run.Misused("--limit must be from 1 to 10000");
   // Ask for one extra record, to learn whether the list is truncated.
   request.set_limit(static_cast<std::uint32_t>(std::min(limit + 1, kMostRecords)));
-  auto found =
-      run.client.CallService<api::ListRecordsResponse>("/swarmd.v1.Audit/ListRecords", request);
+  auto found = run.client.Call(api::Audit::kListRecords, request);
   SWARM_RETURN_IF_ERROR(found.status());
   const auto count = static_cast<std::uint64_t>(found->records_size());
   if (count > limit) found->mutable_records()->DeleteSubrange(0, static_cast<int>(count - limit));
@@ -162,8 +161,7 @@ void WarnOfRefusedAutomation(Invocation& run, const std::string& service_id,
   request.set_refused(true);
   request.set_limit(1);
   if (!changes.records().empty()) *request.mutable_since() = changes.records().rbegin()->time();
-  const auto found =
-      run.client.CallService<api::ListRecordsResponse>("/swarmd.v1.Audit/ListRecords", request);
+  const auto found = run.client.Call(api::Audit::kListRecords, request);
   if (!found.ok()) return;
   for (const api::AuditRecord& record : found->records()) {
     run.Warn(UserOf(record) + " was refused at " + TimeOf(record) + ": " +

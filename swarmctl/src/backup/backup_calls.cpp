@@ -2,12 +2,11 @@
 
 #include "cli/errors.h"
 #include "output/words.h"
+#include "swarmd/v1/backup_repository.calls.h"
 #include "tasks/logs.h"
 
 namespace swarm::ctl {
 namespace {
-
-constexpr const char* kBackupService = "/swarmd.v1.BackupRepository/";
 
 std::string BackupResultText(const BackupProgress& progress) {
   const swarmd::v1::Backup& backup = progress.backup();
@@ -54,14 +53,13 @@ void BackupDisplay::Erase() {
 }
 
 Result<BackupCoverage> GetBackupCoverage(Invocation& run) {
-  return run.client.CallService<BackupCoverage>(kBackupService + std::string("GetCoverage"),
-                                                swarmd::v1::GetCoverageRequest());
+  return run.client.Call(swarmd::v1::BackupRepository::kGetCoverage,
+                         swarmd::v1::GetCoverageRequest());
 }
 
-Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,
+Status FollowBackupCall(Invocation& run, const char* path, Payload request,
                         const std::function<Status(const BackupProgress&)>& each) {
-  SWARM_ASSIGN_OR_RETURN(Answers answers,
-                         run.client.Open(kBackupService + method, std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(path, std::move(request)));
   for (BackupDisplay display(run);;) {
     const Answers::Message message = answers.Next();
     const std::optional<Payload> payload = message.ok() ? *message : std::nullopt;

@@ -6,6 +6,7 @@
 
 #include "cli/command.h"
 #include "output/display.h"
+#include "swarm/method.h"
 #include "swarmd/v1/backup_repository.pb.h"
 
 namespace swarm::ctl {
@@ -34,8 +35,15 @@ class BackupDisplay {
 Result<BackupCoverage> GetBackupCoverage(Invocation& run);
 // Calls a method of BackupRepository, and prints its reports. If `each` is given, it gets every
 // response, and only `each` writes to standard output.
-Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,
-                        const std::function<Status(const BackupProgress&)>& each = nullptr);
+Status FollowBackupCall(Invocation& run, const char* path, Payload request,
+                        const std::function<Status(const BackupProgress&)>& each);
+template <class Request>
+Status FollowBackupCall(Invocation& run, ServerStreamMethod<Request, BackupProgress> method,
+                        std::type_identity_t<Request> request,
+                        const std::function<Status(const BackupProgress&)>& each = nullptr) {
+  return FollowBackupCall(run, method.path, Payload::Of(std::move(request)), each);
+}
+using BackupMethod = ServerStreamMethod<swarmd::v1::BackupRequest, BackupProgress>;
 
 // The flag --at, and the function that parses its value.
 FlagSpec BackupTimeFlag();

@@ -11,6 +11,7 @@
 #include "output/words.h"
 #include "runtime/linux_files.h"
 #include "swarm/files.h"
+#include "swarmd/v1/backup.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -49,9 +50,9 @@ Status WithBackupAdvice(const Status& why, bool local) {
 Result<swarmd::v1::BackupHeader> Download(Invocation& run, const backup::Key& key, File& file) {
   const bool local = run.flags.Bool("local");
   SWARM_ASSIGN_OR_RETURN(Answers answers,
-                         run.client.Open(local ? "/swarmd.v1.Backups/CreateLocalBackup"
-                                               : "/swarmd.v1.Backups/CreateBackup",
-                                         Payload::Of(swarmd::v1::CreateBackupRequest())));
+                         run.client.Open(local ? swarmd::v1::Backups::kCreateLocalBackup
+                                               : swarmd::v1::Backups::kCreateBackup,
+                                         swarmd::v1::CreateBackupRequest()));
   backup::Encoder encoder(key);
   swarmd::v1::BackupHeader header;
   std::uint64_t size = 0;

@@ -7,6 +7,7 @@
 #include "output/listing.h"
 #include "storage/archive_output.h"
 #include "storage/local_volumes.h"
+#include "swarmd/v1/backup_repository.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -25,7 +26,7 @@ Result<std::vector<Backup>> BackupsNamed(Invocation& run, const std::string& nam
   swarmd::v1::ListBackupsRequest request;
   request.set_name(name);
   std::vector<Backup> all;
-  SWARM_RETURN_IF_ERROR(FollowBackupCall(run, "ListBackups", Payload::Of(request),
+  SWARM_RETURN_IF_ERROR(FollowBackupCall(run, swarmd::v1::BackupRepository::kListBackups, request,
                                          [&all](const BackupProgress& progress) {
                                            if (progress.has_backup())
                                              all.push_back(progress.backup());
@@ -180,8 +181,11 @@ Status RestoreFromBackup(Invocation& run) {
                                     : "name a volume, or a stack with --stack");
   SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
   request.set_new_name(run.flags.String("as"));
-  const Status status = FollowBackupCall(run, with_services ? "RestoreStack" : "RestoreFromBackup",
-                                         Payload::Of(std::move(request)));
+  const Status status =
+      FollowBackupCall(run,
+                       with_services ? swarmd::v1::BackupRepository::kRestoreStack
+                                     : swarmd::v1::BackupRepository::kRestoreFromBackup,
+                       std::move(request));
   if (status.code() == Code::kCancelled)
     run.Warn(
         "the restore may still be running; `swarmctl backup ls` shows it, and `swarmctl backup "
@@ -200,7 +204,7 @@ Status ForgetBackups(Invocation& run) {
   request.set_keep(run.flags.String("keep"));
   request.set_dry_run(!run.flags.Bool("yes"));
   std::vector<Backup> gone;
-  SWARM_RETURN_IF_ERROR(FollowBackupCall(run, "ForgetBackups", Payload::Of(request),
+  SWARM_RETURN_IF_ERROR(FollowBackupCall(run, swarmd::v1::BackupRepository::kForgetBackups, request,
                                          [&gone](const BackupProgress& progress) {
                                            if (progress.has_backup())
                                              gone.push_back(progress.backup());
@@ -219,7 +223,7 @@ Status ForgetBackups(Invocation& run) {
 Status CancelBackupJobs(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("cancel"));
   SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
-  return FollowBackupCall(run, "CancelBackupJobs", Payload::Of(std::move(request)));
+  return FollowBackupCall(run, swarmd::v1::BackupRepository::kCancelBackupJobs, std::move(request));
 }
 
 Status ExportFromBackup(Invocation& run) {
@@ -234,18 +238,18 @@ Status ExportFromBackup(Invocation& run) {
   return output.Commit();
 }
 
-std::function<Status(Invocation&)> CallWithVolumes(const char* method) {
+std::function<Status(Invocation&)> CallWithVolumes(BackupMethod method) {
   return [method](Invocation& run) -> Status {
     SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
-    return FollowBackupCall(run, method, Payload::Of(std::move(request)));
+    return FollowBackupCall(run, method, std::move(request));
   };
 }
 
-Command PlainBackupCommand(const char* name, const char* method, const char* summary,
+Command PlainBackupCommand(const char* name, BackupMethod method, const char* summary,
                            const char* about) {
   const auto call = [name, method](Invocation& run) {
     SWARM_RETURN_IF_ERROR(run.NoArguments(name));
-    return FollowBackupCall(run, method, Payload::Of(BackupRequest()));
+    return FollowBackupCall(run, method, BackupRequest());
   };
   return {name, {}, "", summary, {}, {}, call, Completes::kNothing, about};
 }
@@ -274,7 +278,7 @@ Command BackupCommands() {
        "A cancelled restore changes nothing, unless it has already begun to replace the files. A\n"
        "scheduled backup starts again after five minutes."},
       PlainBackupCommand(
-          "disable", "DisableBackups", "Stop making backups",
+          "disable", swarmd::v1::BackupRepository::kDisableBackups, "Stop making backups",
           "The cluster forgets the repository and its key. The backups stay in the repository."),
       EnableBackupsCommand(),
       {"export",
@@ -336,7 +340,8 @@ Command BackupCommands() {
        "files\n"
        "are retained for seven days. A volume of a lost node is restored on another node."},
       PlainBackupCommand(
-          "resume", "ResumeBackups", "Let a recovered cluster make backups and run scheduled jobs",
+          "resume", swarmd::v1::BackupRepository::kResumeBackups,
+          "Let a recovered cluster make backups and run scheduled jobs",
           "Run this command after `swarmctl init --from`, once the former cluster is gone."),
       {"run",
        {},
@@ -344,13 +349,14 @@ Command BackupCommands() {
        "Make a backup now",
        {node, stack},
        {},
-       CallWithVolumes("RunBackup"),
+       CallWithVolumes(swarmd::v1::BackupRepository::kRunBackup),
        Completes::kLocalVolumes,
        "The other volumes of the volume's services are backed up with it. Without a volume or a "
        "stack,\n"
        "the command backs up everything, including images and the cluster's state, and removes old "
        "backups."},
-      PlainBackupCommand("unlock", "UnlockRepository", "Remove all locks of the repository",
+      PlainBackupCommand("unlock", swarmd::v1::BackupRepository::kUnlockRepository,
+                         "Remove all locks of the repository",
                          "Use this command only if no restic process is using the repository."),
       {"verify",
        {},
@@ -358,7 +364,7 @@ Command BackupCommands() {
        "Test that the newest backups can be restored",
        {node, stack},
        {},
-       CallWithVolumes("VerifyBackup"),
+       CallWithVolumes(swarmd::v1::BackupRepository::kVerifyBackup),
        Completes::kLocalVolumes,
        "Restores into scratch volumes, compares checksums, and runs the command in the label\n"
        "swarm.backup.check. The services keep running."}};

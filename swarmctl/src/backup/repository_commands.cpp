@@ -15,6 +15,7 @@
 #include "output/words.h"
 #include "plugins/lost_plugins.h"
 #include "storage/archive_output.h"
+#include "swarmd/v1/backup_repository.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -121,7 +122,8 @@ Status EnableBackups(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(*settings.mutable_repository()->mutable_key(),
                            ReadOrMakeKey(run, key_file));
   }
-  const Status enabled = FollowBackupCall(run, "EnableBackups", Payload::Of(std::move(settings)));
+  const Status enabled =
+      FollowBackupCall(run, swarmd::v1::BackupRepository::kEnableBackups, std::move(settings));
   // Remove a new key file only if the repository has another key. After any other failure, a
   // repository may have been created with the new key.
   if (is_new_key && enabled.cause() == Cause::kWrongKey &&

@@ -109,7 +109,7 @@ std::string RegistriesWithDockerHub() {
 }
 
 Status RunBuilder(Invocation& run, const Program& command) {
-  SWARM_ASSIGN_OR_RETURN(const pid_t child,
+  SWARM_ASSIGN_OR_RETURN(base::ChildProcess child,
                          StartProgram(run, command, STDERR_FILENO, STDERR_FILENO));
   return FinishProgram(run, command, child);
 }
@@ -119,7 +119,8 @@ Status RunBuilder(Invocation& run, const Program& command) {
 // cache was used after a step with --mount, it builds again without the cache.
 Status BuildRemoteContext(Invocation& run, Program command) {
   const base::Fd steps = base::MemoryFile();
-  SWARM_ASSIGN_OR_RETURN(const pid_t child, StartProgram(run, command, steps.get(), STDERR_FILENO));
+  SWARM_ASSIGN_OR_RETURN(base::ChildProcess child,
+                         StartProgram(run, command, steps.get(), STDERR_FILENO));
   Status status = FinishProgram(run, command, child);
   constexpr std::size_t kMaxBytes = std::size_t{64} << 20;
   const std::string printed = base::ReadMemoryFile(steps, kMaxBytes);
@@ -185,7 +186,7 @@ Result<swarmd::v1::LoadImagesResponse> LoadOnePlatform(Invocation& run, Builder 
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> archive(fdopen(reading.get(), "rb"), std::fclose);
   if (!archive) return CannotRead(source);
   reading.Release();
-  SWARM_ASSIGN_OR_RETURN(const pid_t child,
+  SWARM_ASSIGN_OR_RETURN(base::ChildProcess child,
                          StartProgram(run, command, writing.get(), STDERR_FILENO));
   writing.Reset();
   auto loaded = LoadImages(run, archive.get(), source, name);

@@ -9,6 +9,7 @@
 #include "manager/releases.h"
 #include "output/words.h"
 #include "registry/pinning.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 
@@ -25,8 +26,8 @@ std::set<std::string> BuildsOf(const pb::ListServicesResponse& services) {
 
 Status RemoveUnusedBuilds(Invocation& run, const std::set<std::string>& builds) {
   if (builds.empty()) return Status::Ok();
-  SWARM_ASSIGN_OR_RETURN(const auto all, run.client.Call<pb::ListServicesResponse>(
-                                             "ListServices", pb::ListServicesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto all,
+                         run.client.Call(pb::Control::kListServices, pb::ListServicesRequest()));
   std::set<std::string> needed;
   for (const pb::Service& service : all.services()) {
     needed.insert(DigestIn(service.spec().task().container().image()));

@@ -18,6 +18,7 @@
 #include "registry/reference.h"
 #include "rollout/rollback.h"
 #include "service/logins.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -475,8 +476,8 @@ class StackImages::Impl {
 
   Status ChoosePlatforms(ServiceImage& service) {
     if (!nodes_) {
-      SWARM_ASSIGN_OR_RETURN(
-          nodes_, run_.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+      SWARM_ASSIGN_OR_RETURN(nodes_,
+                             run_.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
     }
     const std::vector<std::string>& listed = service.build->platforms;
     for (const ServiceImage& user : services_) {

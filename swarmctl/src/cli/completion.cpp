@@ -7,6 +7,7 @@
 #include "cli/flags.h"
 #include "output/words.h"
 #include "storage/local_volumes.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -23,10 +24,10 @@ struct Candidate {
 };
 using Candidates = std::vector<Candidate>;
 
-template <class Response, class Request, class List, class Name>
-Candidates Names(Client& client, const char* method, List list, Name name) {
+template <class Request, class Response, class List, class Name>
+Candidates Names(Client& client, UnaryMethod<Request, Response> method, List list, Name name) {
   Candidates out;
-  const auto found = client.Call<Response>(method, Request());
+  const auto found = client.Call(method, Request());
   if (!found.ok()) return out;
   for (const auto& object : list(*found)) out.push_back({name(object), object.id()});
   return out;
@@ -50,34 +51,34 @@ Candidates Objects(Client& client, Completes kind) {
   const auto named = [](const auto& object) { return object.spec().annotations().name(); };
   switch (kind) {
     case Completes::kNodes:
-      return Names<pb::ListNodesResponse, pb::ListNodesRequest>(
-          client, "ListNodes", [](const auto& r) { return r.nodes(); },
+      return Names(
+          client, pb::Control::kListNodes, [](const auto& r) { return r.nodes(); },
           [](const pb::Node& node) { return node.description().hostname(); });
     case Completes::kServices:
-      return Names<pb::ListServicesResponse, pb::ListServicesRequest>(
-          client, "ListServices", [](const auto& r) { return r.services(); }, named);
+      return Names(
+          client, pb::Control::kListServices, [](const auto& r) { return r.services(); }, named);
     case Completes::kTasks:
-      return Names<pb::ListTasksResponse, pb::ListTasksRequest>(
-          client, "ListTasks", [](const auto& r) { return r.tasks(); }, NameOfPlace);
+      return Names(
+          client, pb::Control::kListTasks, [](const auto& r) { return r.tasks(); }, NameOfPlace);
     case Completes::kClusters:
-      return Names<pb::ListClustersResponse, pb::ListClustersRequest>(
-          client, "ListClusters", [](const auto& r) { return r.clusters(); }, named);
+      return Names(
+          client, pb::Control::kListClusters, [](const auto& r) { return r.clusters(); }, named);
     case Completes::kNetworks:
-      return Names<pb::ListNetworksResponse, pb::ListNetworksRequest>(
-          client, "ListNetworks", [](const auto& r) { return r.networks(); }, named);
+      return Names(
+          client, pb::Control::kListNetworks, [](const auto& r) { return r.networks(); }, named);
     case Completes::kSecrets:
-      return Names<pb::ListSecretsResponse, pb::ListSecretsRequest>(
-          client, "ListSecrets", [](const auto& r) { return r.secrets(); }, named);
+      return Names(
+          client, pb::Control::kListSecrets, [](const auto& r) { return r.secrets(); }, named);
     case Completes::kConfigs:
-      return Names<pb::ListConfigsResponse, pb::ListConfigsRequest>(
-          client, "ListConfigs", [](const auto& r) { return r.configs(); }, named);
+      return Names(
+          client, pb::Control::kListConfigs, [](const auto& r) { return r.configs(); }, named);
     case Completes::kVolumes:
       return WithLocalVolumes(client, Objects(client, Completes::kClusterVolumes));
     case Completes::kLocalVolumes:
       return WithLocalVolumes(client, {});
     case Completes::kClusterVolumes:
-      return Names<pb::ListVolumesResponse, pb::ListVolumesRequest>(
-          client, "ListVolumes", [](const auto& r) { return r.volumes(); }, named);
+      return Names(
+          client, pb::Control::kListVolumes, [](const auto& r) { return r.volumes(); }, named);
     case Completes::kRoles:
       return {{"manager", ""}, {"worker", ""}};
     case Completes::kNothing:

@@ -3,12 +3,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
 #include <cstring>
-#include <string_view>
 #include <utility>
 
 #include <fcntl.h>
@@ -25,18 +23,7 @@ Status CannotRun(const Program& program, int error) {
 
 }  // namespace
 
-std::vector<std::string> EnvironmentWith(const std::vector<std::string>& variables) {
-  std::vector<std::string> out = variables;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view own = *entry;
-    const std::string_view name = own.substr(0, own.find('=') + 1);
-    const auto replaces = [name](const std::string& given) { return given.starts_with(name); };
-    if (std::ranges::none_of(variables, replaces)) out.emplace_back(own);
-  }
-  return out;
-}
-
-Result<pid_t> StartProgram(Invocation& run, const Program& program, int out, int err) {
+Result<base::ChildProcess> StartProgram(Invocation& run, const Program& program, int out, int err) {
   if (!run.environment.runs_programs) return CannotRun(program, ENOENT);
   const base::Fd input = program.input_file.empty()
                              ? base::MemoryFile(program.input)
@@ -47,21 +34,21 @@ Result<pid_t> StartProgram(Invocation& run, const Program& program, int out, int
   if (!input) return CannotRun(program, errno);
   // Flush first, because the program may write to the same terminal.
   run.Flush();
-  const pid_t child = base::Spawn({.command = program.command,
-                                   .environment = EnvironmentWith(program.variables),
-                                   .descriptors = {input.get(), out, err},
-                                   .search_path = true});
-  if (child < 0) return CannotRun(program, errno);
+  base::ChildProcess child = base::Spawn({.command = program.command,
+                                          .environment = program.variables,
+                                          .descriptors = {input.get(), out, err},
+                                          .search_path = true,
+                                          .inherits_environment = true});
+  if (!child) return CannotRun(program, errno);
   return child;
 }
 
-Status FinishProgram(Invocation& run, const Program& program, pid_t child) {
+Status FinishProgram(Invocation& run, const Program& program, base::ChildProcess& child) {
   std::optional<Duration> limit = run.client.TimeLeft();
   const bool own_limit = program.timeout && (!limit || *program.timeout < *limit);
   if (own_limit) limit = program.timeout;
   const std::optional<int> status =
-      limit ? base::WaitForChild(child, std::chrono::ceil<std::chrono::milliseconds>(*limit))
-            : base::WaitForChild(child);
+      child.Wait(limit ? std::chrono::ceil<std::chrono::milliseconds>(*limit) : base::kNoTimeout);
   const std::string& name = program.command[0];
   if (!status && own_limit) {
     return {Code::kFailedPrecondition,
@@ -79,7 +66,7 @@ ProgramOutput CaptureProgram(Invocation& run, const Program& program, bool show_
   const base::Fd out = base::MemoryFile();
   const base::Fd err = base::MemoryFile();
   if (!out || !err) return {CannotRun(program, errno), "", ""};
-  const auto child = StartProgram(run, program, out.get(), show_errors ? STDERR_FILENO : err.get());
+  auto child = StartProgram(run, program, out.get(), show_errors ? STDERR_FILENO : err.get());
   if (!child.ok()) return {child.status(), "", ""};
   Status status = FinishProgram(run, program, *child);
   return {std::move(status), base::ReadMemoryFile(out, program.max_output),

@@ -1,8 +1,6 @@
 // Runs other programs of the machine, such as builders and credential helpers. No shell is used.
 #pragma once
 
-#include <sys/types.h>
-
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,9 +23,9 @@ struct Program {
 
 // Starts the program with these descriptors as its standard output and error. Returns NotFound if
 // it is not installed.
-Result<pid_t> StartProgram(Invocation& run, const Program& program, int out, int err);
+Result<base::ChildProcess> StartProgram(Invocation& run, const Program& program, int out, int err);
 // Waits for the program, and returns an error unless it exits with 0. Kills it after a timeout.
-Status FinishProgram(Invocation& run, const Program& program, pid_t child);
+Status FinishProgram(Invocation& run, const Program& program, base::ChildProcess& child);
 
 struct ProgramOutput {
   Status status;
@@ -38,8 +36,6 @@ struct ProgramOutput {
 // standard error goes to swarmctl's instead.
 ProgramOutput CaptureProgram(Invocation& run, const Program& program, bool show_errors = false);
 
-// Returns swarmctl's environment, with `variables` added or replaced.
-std::vector<std::string> EnvironmentWith(const std::vector<std::string>& variables);
 // Returns the value of an environment variable, or "" if it is not set.
 std::string EnvironmentVariable(const std::string& name);
 

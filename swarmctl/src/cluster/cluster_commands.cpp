@@ -14,16 +14,17 @@
 #include "cluster/root_rotation.h"
 #include "gotext/gotext.h"
 #include "manager/resolve.h"
+#include "model/options.h"
 #include "network_report/encryption.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
 #include "pki/text_keys.h"
 #include "services/log_driver.h"
-#include "slots/standbys.h"
 #include "swarm/times.h"
-#include "swarmd/v1/grants.pb.h"
-#include "swarmkit/v1/ca.pb.h"
+#include "swarmd/v1/grants.calls.h"
+#include "swarmkit/v1/ca.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -33,8 +34,7 @@ Status ListClusters(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   pb::ListClustersRequest request;
   SWARM_RETURN_IF_ERROR(ReadFilters(run, CommonFilters(request.mutable_filters())));
-  SWARM_ASSIGN_OR_RETURN(const auto found,
-                         run.client.Call<pb::ListClustersResponse>("ListClusters", request));
+  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call(pb::Control::kListClusters, request));
   ShowObjects(run, form, found.clusters(), ListTable(), {"ID", "Name"},
               [](const pb::Cluster& cluster) {
                 return std::vector<std::string>{cluster.id(), cluster.spec().annotations().name()};
@@ -48,8 +48,8 @@ Result<pb::Cluster> WantedCluster(Invocation& run, const std::string& command) {
     return run.Misused(command + " command takes exactly 1 argument");
   }
   if (!run.arguments.empty()) return FindCluster(run.client, run.arguments[0]);
-  SWARM_ASSIGN_OR_RETURN(const auto all, run.client.Call<pb::ListClustersResponse>(
-                                             "ListClusters", pb::ListClustersRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto all,
+                         run.client.Call(pb::Control::kListClusters, pb::ListClustersRequest()));
   if (all.clusters_size() != 1) return run.Misused("cluster name missing");
   return all.clusters(0);
 }
@@ -93,7 +93,7 @@ Status SummarizeCluster(Invocation& run, const pb::Cluster& cluster) {
   table.Line("Dispatcher settings:");
   table.Line("  Dispatcher heartbeat period: " +
              DurationText(spec.dispatcher().heartbeat_period()));
-  if (const auto timeout = slots::SilenceTimeoutOf(spec); timeout.ok() && *timeout > Duration())
+  if (const auto timeout = option::kSilenceTimeout.In(spec.annotations()); timeout > Duration())
     table.Line("  Silence timeout: " + gotext::FormatDuration(*timeout));
   PrintAuthority(cluster, rotation, table);
   if (spec.task_defaults().has_log_driver()) {
@@ -170,8 +170,8 @@ Status SetRotation(Invocation& run, pb::KeyRotation* rotation) {
 
 // The key is told by a service of its own, not with the cluster.
 Status PrintUnlockKey(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(const auto response, run.client.CallService<pb::GetUnlockKeyResponse>(
-                                                  "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto response,
+                         run.client.Call(pb::CA::kGetUnlockKey, pb::GetUnlockKeyRequest()));
   if (response.unlock_key().empty()) {
     run.out += "Managers not auto-locked\n";
   } else {
@@ -191,8 +191,8 @@ Status UnlockKey(Invocation& run) {
 
 // A Docker Engine knows no grants.
 int CountValidGrants(Invocation& run) {
-  const auto listed = run.client.CallService<swarmd::v1::ListGrantsResponse>(
-      "/swarmd.v1.Grants/ListGrants", swarmd::v1::ListGrantsRequest());
+  const auto listed =
+      run.client.Call(swarmd::v1::Grants::kListGrants, swarmd::v1::ListGrantsRequest());
   if (!listed.ok()) return 0;
   return static_cast<int>(
       std::ranges::count(listed->grants(), swarmd::v1::Grant::VALID, &swarmd::v1::Grant::state));
@@ -223,7 +223,7 @@ Status UpdateCluster(Invocation& run) {
   const int grants =
       run.flags.Bool("rotate-ca") || run.flags.Given("ca-cert") ? CountValidGrants(run) : 0;
   SWARM_ASSIGN_OR_RETURN(const auto response,
-                         run.client.Call<pb::UpdateClusterResponse>("UpdateCluster", request));
+                         run.client.Call(pb::Control::kUpdateCluster, request));
   if (grants > 0 && response.cluster().root_ca().has_root_rotation()) {
     run.Warn("all access grants (" + std::to_string(grants) +
              ") become invalid when the rotation is complete. Then run `swarmctl access renew NAME "
@@ -299,8 +299,8 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
   }
   if (run.flags.Given("silence-timeout")) {
     const Duration timeout = run.flags.Time("silence-timeout");
-    (*spec->mutable_annotations()->mutable_labels())[slots::kSilenceTimeoutLabel] =
-        gotext::FormatDuration(timeout);
+    option::kSilenceTimeout.Set(spec->mutable_annotations()->mutable_labels(),
+                                gotext::FormatDuration(timeout));
     const Duration period = ToDuration(spec->dispatcher().heartbeat_period());
     if (timeout > Duration::zero() && timeout < period) {
       run.Warn("a node may still be unreachable for the heartbeat period of " +
@@ -308,8 +308,8 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
     }
   }
   if (run.flags.Given("encrypt")) {
-    (*spec->mutable_annotations()->mutable_labels())[network_report::kEncryptLabel] =
-        run.flags.Bool("encrypt") ? "true" : "false";
+    option::kEncrypt.Set(spec->mutable_annotations()->mutable_labels(),
+                         run.flags.Bool("encrypt") ? "true" : "false");
   }
   if (run.flags.Given("certexpiry")) {
     SetDuration(run.flags.Time("certexpiry"),
@@ -324,8 +324,8 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
 
 Status CheckNodesCanEncrypt(Invocation& run) {
   if (!run.flags.Bool("encrypt")) return Status::Ok();
-  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListNodesResponse>(
-                                               "ListNodes", pb::ListNodesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   for (const pb::Node& node : found.nodes())
     SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(node.description()));
   return Status::Ok();

@@ -9,6 +9,8 @@
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "swarmd/v1/problems.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/service_reports.h"
 
 namespace swarm::ctl {
@@ -47,8 +49,8 @@ void AddNodes(const pb::ListNodesResponse& found, std::vector<Fact>* facts) {
 
 Status AddServices(Invocation& run, std::vector<Fact>* facts) {
   using task_counts::State;
-  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListServicesResponse>(
-                                               "ListServices", pb::ListServicesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         run.client.Call(pb::Control::kListServices, pb::ListServicesRequest()));
   SWARM_ASSIGN_OR_RETURN(const auto reports, AskForReports(run, PointersTo(found.services())));
   PrintWarnings(run, PointersTo(found.services()), reports);
   std::uint64_t running = 0;
@@ -68,8 +70,8 @@ Status AddServices(Invocation& run, std::vector<Fact>* facts) {
 // Returns the problems as lines for people.
 std::string AddProblems(Invocation& run, std::vector<Fact>* facts) {
   constexpr int kShown = 10;
-  const auto found = run.client.CallService<swarmd::v1::ListProblemsResponse>(
-      kListProblems, swarmd::v1::ListProblemsRequest());
+  const auto found =
+      run.client.Call(swarmd::v1::Problems::kListProblems, swarmd::v1::ListProblemsRequest());
   if (!found.ok()) {
     run.Warn("cannot list the problems: " + OneLine(found.status().message()));
     return "";
@@ -84,10 +86,10 @@ std::string AddProblems(Invocation& run, std::vector<Fact>* facts) {
 
 Status Info(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("info"));
-  SWARM_ASSIGN_OR_RETURN(const auto clusters, run.client.Call<pb::ListClustersResponse>(
-                                                  "ListClusters", pb::ListClustersRequest()));
-  SWARM_ASSIGN_OR_RETURN(const auto nodes, run.client.Call<pb::ListNodesResponse>(
-                                               "ListNodes", pb::ListNodesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto clusters,
+                         run.client.Call(pb::Control::kListClusters, pb::ListClustersRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto nodes,
+                         run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   std::vector<Fact> facts;
   for (const pb::Cluster& cluster : clusters.clusters()) {
     const bool locked = cluster.spec().encryption_config().auto_lock_managers();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -27,7 +28,7 @@ Result<pb::Cluster> Rotate(Client& client, const pb::Cluster& cluster, Roles rol
   *request.mutable_spec() = cluster.spec();
   request.mutable_rotation()->set_worker_join_token(roles.worker);
   request.mutable_rotation()->set_manager_join_token(roles.manager);
-  SWARM_RETURN_IF_ERROR(client.Call<pb::UpdateClusterResponse>("UpdateCluster", request).status());
+  SWARM_RETURN_IF_ERROR(client.Call(pb::Control::kUpdateCluster, request).status());
   return TheCluster(client);
 }
 
@@ -76,15 +77,15 @@ Status Show(Invocation& run) {
 }  // namespace
 
 Result<pb::Cluster> TheCluster(Client& client) {
-  SWARM_ASSIGN_OR_RETURN(
-      auto all, client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest()));
+  SWARM_ASSIGN_OR_RETURN(auto all,
+                         client.Call(pb::Control::kListClusters, pb::ListClustersRequest()));
   if (all.clusters_size() == 1) return std::move(*all.mutable_clusters(0));
   return Status(Code::kFailedPrecondition, "the manager has no cluster yet");
 }
 
 Result<std::string> AddressToJoin(Client& client) {
   SWARM_ASSIGN_OR_RETURN(const auto nodes,
-                         client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+                         client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   std::string out;
   for (const pb::Node& node : nodes.nodes()) {
     const pb::ManagerStatus& manager = node.manager_status();

@@ -20,8 +20,9 @@
 #include "nodes/node_data.h"
 #include "output/words.h"
 #include "pki/text_keys.h"
-#include "swarmd/v1/membership.pb.h"
-#include "swarmkit/v1/ca.pb.h"
+#include "swarmd/v1/membership.calls.h"
+#include "swarmkit/v1/ca.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -36,17 +37,15 @@ constexpr Duration kPollInterval = std::chrono::milliseconds(20);
 
 // Calls a method of the node's RPC service Membership. Each call opens a new connection, because a
 // reused channel would wait a second before it reconnects.
-template <class Response = State>
-Result<Response> CallNode(Invocation& run, const std::string& method, Payload request) {
+template <class Request, class Response>
+Result<Response> CallNode(Invocation& run, UnaryMethod<Request, Response> method,
+                          std::type_identity_t<Request> request) {
   SWARM_ASSIGN_OR_RETURN(const auto channel, run.environment.connect(run.flags.String("socket")));
   CallOptions options;
   options.timeout = run.client.TimeLeft();
-  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
-  const auto call =
-      channel->Call("/swarmd.v1.Membership/" + method, std::move(options), std::move(request),
-                    [box](Result<Payload> reply) { box->Put(std::move(reply)); });
-  SWARM_ASSIGN_OR_RETURN(const Payload reply, box->Take());
-  SWARM_ASSIGN_OR_RETURN(const auto response, reply.As<Response>());
+  SWARM_ASSIGN_OR_RETURN(
+      const auto response,
+      BeginCall(*channel, method, std::move(options), std::move(request))->Take());
   return *response;
 }
 
@@ -54,7 +53,7 @@ Result<Response> CallNode(Invocation& run, const std::string& method, Payload re
 Status AwaitNode(Invocation& run, Duration timeout) {
   const SteadyTime end = run.environment.steady() + timeout;
   for (;;) {
-    const Status status = CallNode(run, "GetMembership", {}).status();
+    const Status status = CallNode(run, swarmd::v1::Membership::kGetMembership, {}).status();
     if (IsLacking(status)) {
       return {Code::kFailedPrecondition,
               "the node at " + run.flags.String("socket") +
@@ -74,8 +73,7 @@ Status AwaitAndCheckNode(Invocation& run) {
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
   swarmd::v1::CheckMachineRequest request;
   request.set_clock(run.environment.now().time_since_epoch() / std::chrono::seconds(1));
-  const auto checked = CallNode<swarmd::v1::CheckMachineResponse>(run, "CheckMachine",
-                                                                  Payload::Of(std::move(request)));
+  const auto checked = CallNode(run, swarmd::v1::Membership::kCheckMachine, std::move(request));
   // Ignore a failure, because the check only gives warnings.
   if (!checked.ok()) return Status::Ok();
   for (const std::string& finding : checked->findings()) run.Warn(finding);
@@ -83,15 +81,16 @@ Status AwaitAndCheckNode(Invocation& run) {
 }
 
 // Makes a call that changes the node's membership, and waits for the node if that restarts it.
-template <class Request>
-Result<State> ChangeMembership(Invocation& run, const std::string& method, Request request) {
+template <class Request, class Response>
+Result<State> ChangeMembership(Invocation& run, UnaryMethod<Request, Response> method,
+                               Request request) {
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
-  Result<State> state = CallNode(run, method, Payload::Of(std::move(request)));
+  Result<State> state = CallNode(run, method, std::move(request));
   // A node that has left closes its socket right after it answers, so the answer can be lost. Ask
   // for the node's state instead.
-  if (method == "LeaveCluster" && state.status().cause() == Cause::kConnectionLost &&
-      AwaitNode(run, kRestartTimeout).ok()) {
-    Result<State> now = CallNode(run, "GetMembership", {});
+  if (method.name() == swarmd::v1::Membership::kLeaveCluster.name() &&
+      state.status().cause() == Cause::kConnectionLost && AwaitNode(run, kRestartTimeout).ok()) {
+    Result<State> now = CallNode(run, swarmd::v1::Membership::kGetMembership, {});
     if (now.ok() && now->state() == State::OUTSIDE) return now;
   }
   const bool restarts =
@@ -107,7 +106,8 @@ Status AwaitReady(Invocation& run, Duration timeout) {
   const SteadyTime end = run.environment.steady() + timeout;
   do {
     SWARM_RETURN_IF_ERROR(AwaitNode(run, std::min(timeout, 5 * kStartTimeout)));
-    SWARM_ASSIGN_OR_RETURN(const State now, CallNode(run, "GetMembership", {}));
+    SWARM_ASSIGN_OR_RETURN(const State now,
+                           CallNode(run, swarmd::v1::Membership::kGetMembership, {}));
     if (now.state() == State::LOCKED) return Bad("this manager is locked; run `swarmctl unlock`");
     if (now.state() == State::OUTSIDE)
       return Bad("this node is not in a cluster; run `swarmctl init` or `swarmctl join`");
@@ -141,8 +141,8 @@ Status ApplyClusterSettings(Invocation& run, const pb::ClusterSpec& settings) {
   constexpr int kAttempts = 20;
   Status status;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    SWARM_ASSIGN_OR_RETURN(const auto listed, run.client.Call<pb::ListClustersResponse>(
-                                                  "ListClusters", pb::ListClustersRequest()));
+    SWARM_ASSIGN_OR_RETURN(const auto listed,
+                           run.client.Call(pb::Control::kListClusters, pb::ListClustersRequest()));
     if (listed.clusters().empty()) return {Code::kUnavailable, "there is no cluster yet"};
     pb::UpdateClusterRequest update;
     update.set_cluster_id(listed.clusters(0).id());
@@ -156,7 +156,7 @@ Status ApplyClusterSettings(Invocation& run, const pb::ClusterSpec& settings) {
     if (run.flags.Given("external-ca")) spec.mutable_ca_config()->clear_external_cas();
     spec.MergeFrom(settings);
     SWARM_RETURN_IF_ERROR(CheckNodesCanEncrypt(run));
-    status = run.client.Call<pb::UpdateClusterResponse>("UpdateCluster", update).status();
+    status = run.client.Call(pb::Control::kUpdateCluster, update).status();
     if (status.cause() != Cause::kSequenceConflict) break;
   }
   return status;
@@ -167,7 +167,8 @@ Status ApplyClusterSettings(Invocation& run, const pb::ClusterSpec& settings) {
 Status RefuseSettings(Invocation& run, const Status& why, bool is_new) {
   swarmd::v1::LeaveClusterRequest leave;
   leave.set_force(true);
-  const bool left = is_new && ChangeMembership(run, "LeaveCluster", std::move(leave)).ok();
+  const bool left =
+      is_new && ChangeMembership(run, swarmd::v1::Membership::kLeaveCluster, std::move(leave)).ok();
   return why.WithMessage(why.message() +
                          (left ? "\nhint: no cluster was created; correct the error and try again"
                                : "\nhint: the cluster runs without these settings; use `swarmctl "
@@ -175,8 +176,8 @@ Status RefuseSettings(Invocation& run, const Status& why, bool is_new) {
 }
 
 Status PrintUnlockKey(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(const auto lock, run.client.CallService<pb::GetUnlockKeyResponse>(
-                                              "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto lock,
+                         run.client.Call(pb::CA::kGetUnlockKey, pb::GetUnlockKeyRequest()));
   if (lock.unlock_key().empty()) return Status::Ok();
   run.out +=
       "\nAfter a restart, a manager needs `swarmctl unlock` and this key. Keep it safe:\n\n    " +
@@ -228,8 +229,9 @@ Status InitFromBackup(Invocation& run) {
   *request.mutable_node() = NodeOptionsOf(run.flags);
   SWARM_ASSIGN_OR_RETURN(*request.mutable_from(), RecoverySourceOf(run));
   SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
-  SWARM_ASSIGN_OR_RETURN(const State state,
-                         ChangeMembership(run, "RecoverCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(
+      const State state,
+      ChangeMembership(run, swarmd::v1::Membership::kRecoverCluster, std::move(request)));
   run.out +=
       "This node (" + state.node_id() + ") is now the only manager of the backup's cluster.\n";
   SWARM_RETURN_IF_ERROR(PrintUnlockKey(run));
@@ -256,10 +258,12 @@ Status Init(Invocation& run, bool after_installation) {
   request.set_data_path_port(Uint32Of(run.flags, "data-path-port"));
   request.set_force_new_cluster(run.flags.Bool("force-new-cluster"));
   if (!after_installation) SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
-  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  SWARM_ASSIGN_OR_RETURN(const State before,
+                         CallNode(run, swarmd::v1::Membership::kGetMembership, {}));
   const bool is_new = before.state() == State::OUTSIDE;
-  SWARM_ASSIGN_OR_RETURN(const State state,
-                         ChangeMembership(run, "InitCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(
+      const State state,
+      ChangeMembership(run, swarmd::v1::Membership::kInitCluster, std::move(request)));
   const auto given = [&run](const FlagSpec& flag) { return run.flags.Given(flag.name); };
   if (std::ranges::any_of(ClusterSettingFlags(), given)) {
     const Status applied = ApplyClusterSettings(run, settings);
@@ -287,7 +291,7 @@ Status JoinCluster(Invocation& run) {
     return misused();
   const bool has_token = run.arguments.size() == 2;
   if (!has_token) {
-    const auto node = CallNode(run, "GetMembership", {});
+    const auto node = CallNode(run, swarmd::v1::Membership::kGetMembership, {});
     if (!node.ok() || node->state() != State::WORKER) return misused();
   }
   swarmd::v1::JoinClusterRequest request;
@@ -304,9 +308,11 @@ Status JoinCluster(Invocation& run) {
   request.set_advertise_address(advertise);
   *request.mutable_node() = NodeOptionsOf(run.flags);
   SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
-  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  SWARM_ASSIGN_OR_RETURN(const State before,
+                         CallNode(run, swarmd::v1::Membership::kGetMembership, {}));
   const bool was_worker = before.state() == State::WORKER;
-  SWARM_ASSIGN_OR_RETURN(const State state, ChangeMembership(run, "JoinCluster", request));
+  SWARM_ASSIGN_OR_RETURN(const State state,
+                         ChangeMembership(run, swarmd::v1::Membership::kJoinCluster, request));
   if (was_worker) {
     run.out += "This node (" + state.node_id() + ") now uses the manager at " + request.address() +
                ". It stays a worker of its cluster, and keeps its tasks.\n";
@@ -329,11 +335,13 @@ Status Leave(Invocation& run) {
   swarmd::v1::LeaveClusterRequest request;
   request.set_force(run.flags.Bool("force"));
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
-  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  SWARM_ASSIGN_OR_RETURN(const State before,
+                         CallNode(run, swarmd::v1::Membership::kGetMembership, {}));
   const bool has_agent = before.state() == State::WORKER || before.state() == State::MANAGER;
   const auto data = has_agent ? DataOnThisNode(run) : std::vector<LocalVolume>();
-  SWARM_ASSIGN_OR_RETURN(const State after,
-                         ChangeMembership(run, "LeaveCluster", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(
+      const State after,
+      ChangeMembership(run, swarmd::v1::Membership::kLeaveCluster, std::move(request)));
   run.out += "This node has left its cluster.\n";
   if (!after.kept_logs().empty()) {
     run.err += "Warning: the Raft log from this node's time as a manager stays in " +
@@ -357,15 +365,17 @@ Status Unlock(Invocation& run) {
   }
   // Check the state first, so that the user is not asked for a key that is not needed.
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
-  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  SWARM_ASSIGN_OR_RETURN(const State before,
+                         CallNode(run, swarmd::v1::Membership::kGetMembership, {}));
   if (before.state() != State::LOCKED) {
     return {Code::kFailedPrecondition, "this node is not locked"};
   }
   swarmd::v1::UnlockManagerRequest request;
   SWARM_ASSIGN_OR_RETURN(*request.mutable_key(), ReadSecret(run, "Unlock key: "));
   if (request.key().empty()) return Bad("give the unlock key, SWMKEY-1-..., on standard input");
-  SWARM_ASSIGN_OR_RETURN(const State state,
-                         ChangeMembership(run, "UnlockManager", std::move(request)));
+  SWARM_ASSIGN_OR_RETURN(
+      const State state,
+      ChangeMembership(run, swarmd::v1::Membership::kUnlockManager, std::move(request)));
   run.out += "This manager is unlocked.\n";
   if (!state.ready()) {
     run.err +=
@@ -423,7 +433,8 @@ Command InitCommand() {
 
 Status CreateOrFinishCluster(Invocation& run) {
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
-  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  SWARM_ASSIGN_OR_RETURN(const State before,
+                         CallNode(run, swarmd::v1::Membership::kGetMembership, {}));
   if (before.state() == State::OUTSIDE) return Init(run, true);
   run.out +=
       "The cluster exists already, and keeps its addresses, its data and its autolock setting.\n";

@@ -4,6 +4,7 @@
 
 #include "output/words.h"
 #include "pki/certificate.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 
@@ -15,7 +16,7 @@ Result<std::string> RotationText(Client& client, const pb::Cluster& cluster) {
   const std::string subject = root->front().SubjectDer();
   const std::string key = root->front().PublicKeyDer();
   SWARM_ASSIGN_OR_RETURN(const auto nodes,
-                         client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+                         client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   std::vector<std::string> waiting;
   for (const pb::Node& node : nodes.nodes()) {
     const pb::NodeTLSInfo& reported_tls = node.description().tls_info();

@@ -18,11 +18,6 @@ std::string FolderOf(const std::string& file) {
   return std::filesystem::path(file).parent_path().string();
 }
 
-bool IsWithin(std::string_view path, std::string_view folder) {
-  return path.starts_with(folder) &&
-         (path.size() == folder.size() || folder == "/" || path[folder.size()] == '/');
-}
-
 Status MakeAbsolute(Node* path, const Scope& scope) {
   std::string& text = path->scalar;
   if (text.starts_with('~')) {

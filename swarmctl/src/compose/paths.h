@@ -8,12 +8,10 @@
 
 namespace swarm::ctl::compose {
 
-// Removes ".", ".." and needless slashes.
+// Removes ".", ".." and needless slashes. Unlike model::CleanPath, it leaves a path relative.
 std::string CleanPath(const std::string& path);
 std::string JoinPath(const std::string& folder, const std::string& path);
 std::string FolderOf(const std::string& file);
-// Returns whether `path` is `folder` or lies below it. Both must be results of CleanPath.
-bool IsWithin(std::string_view path, std::string_view folder);
 
 // Makes the scalar an absolute path. ~ stands for HOME. An absolute path stays as written.
 Status MakeAbsolute(Node* path, const Scope& scope);

@@ -78,7 +78,7 @@ Status ConvertBuild(Conversion& all, ServiceDraft& service) {
                  " has no effect without build; the executor of each node decides when to pull");
   }
   service.out.always_pulls = service.fields["pull_policy"].text() == "always";
-  service.SetLabel(kImageLabel, image);
+  (*service.labels())[kImageLabel] = image;
   service.container().set_image(rollout::FamiliarImage(image));
   return Status::Ok();
 }

@@ -6,6 +6,7 @@
 
 #include "convert/command_line.h"
 #include "convert/conversion.h"
+#include "model/stack.h"
 #include "output/words.h"
 #include "services/service_flags.h"
 #include "template/expand.h"
@@ -109,7 +110,7 @@ Status ConvertContainer(Conversion& all, ServiceDraft& service) {
   ConvertEnvironment(given["environment"], &out);
   ConvertNames(given, &out);
   given["labels"].InsertInto(out.mutable_labels());
-  (*out.mutable_labels())[kNamespace] = all.stack.name;
+  model::SetStack(all.stack.name, out.mutable_labels());
   out.set_dir(given["working_dir"].text());
   out.set_user(given["user"].text());
   given["group_add"].AppendTo(out.mutable_groups());

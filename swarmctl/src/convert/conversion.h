@@ -6,6 +6,7 @@
 
 #include "convert/fields.h"
 #include "convert/stack.h"
+#include "model/option.h"
 
 namespace swarm::ctl::convert {
 
@@ -34,9 +35,7 @@ struct ServiceDraft {
   std::string Path(const std::string& below) const { return "services." + key + "." + below; }
   pb::TaskSpec& task() { return *out.spec.mutable_task(); }
   pb::ContainerSpec& container() { return *task().mutable_container(); }
-  void SetLabel(std::string_view name, const std::string& value) {
-    (*out.spec.mutable_annotations()->mutable_labels())[std::string(name)] = value;
-  }
+  option::Labels* labels() { return out.spec.mutable_annotations()->mutable_labels(); }
 };
 
 using Drafts = std::map<std::string, ServiceDraft>;

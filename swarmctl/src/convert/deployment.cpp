@@ -5,7 +5,7 @@
 
 #include "cli/flags.h"
 #include "convert/conversion.h"
-#include "jobs/completion.h"
+#include "model/service.h"
 #include "output/words.h"
 #include "service/server.h"
 #include "services/service_flags.h"
@@ -199,17 +199,15 @@ Status ConvertDeployment(Conversion& /*all*/, ServiceDraft& service) {
   } else if (const Fields restart = service.fields["restart"]; !restart.text().empty()) {
     SWARM_RETURN_IF_ERROR(ConvertRestart(restart, service.task().mutable_restart()));
   }
-  // Under Compose a service may exit for good, so give kMayCompleteLabel to the services that might
-  // do so. Skip a service with `deploy`: it is written for a swarm, where a task that exits counts
-  // as missing.
-  const bool always =
-      spec.task().has_restart() && spec.task().restart().condition() == pb::RestartPolicy::ANY;
+  // Under Compose a service may exit for good, so give option::kMayComplete to the services that
+  // might do so. Skip a service with `deploy`: it is written for a swarm, where a task that exits
+  // counts as missing.
+  const bool always = !service.fields["restart"].text().empty() &&
+                      model::Of(spec).restart().when == model::Restart::When::kAlways;
   const bool is_server =
       !service.fields["ports"].items().empty() || services::LooksLikeServer(spec);
   service.out.has_deploy = static_cast<bool>(deploy);
-  if (!deploy && !always && !is_server) {
-    service.SetLabel(jobs::kMayCompleteLabel, "true");
-  }
+  if (!deploy && !always && !is_server) option::kMayComplete.Set(service.labels(), "true");
   auto mode = pb::EndpointSpec::VIP;
   SWARM_RETURN_IF_ERROR(ReadWord(deploy["endpoint_mode"], pb::EndpointSpec::ResolutionMode_Parse,
                                  "vip, dnsrr", &mode));
@@ -220,8 +218,8 @@ Status ConvertDeployment(Conversion& /*all*/, ServiceDraft& service) {
 
 void MakeJob(Conversion& all, ServiceDraft& service) {
   pb::ServiceSpec& spec = service.out.spec;
-  if (spec.has_replicated_job() || spec.has_global_job()) return;
-  spec.mutable_annotations()->mutable_labels()->erase(jobs::kMayCompleteLabel);
+  if (model::Of(spec).IsJob()) return;
+  option::kMayComplete.Erase(service.labels());
   if (spec.has_global()) {
     spec.mutable_global_job();
   } else {

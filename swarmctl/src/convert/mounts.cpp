@@ -3,8 +3,8 @@
 #include <filesystem>
 #include <utility>
 
-#include "compose/paths.h"
 #include "convert/conversion.h"
+#include "model/paths.h"
 #include "output/words.h"
 #include "services/service_flags.h"
 
@@ -82,10 +82,10 @@ Bind ToBind(const compose::Project& project, const Fields& given, int index) {
   if (found == project.binds.end()) return out;
   const compose::WrittenBind& written = found->second;
   if (written.source.starts_with('~')) {
-    out.path = "~" + compose::CleanPath("/./" + written.source.substr(1));
+    out.path = "~" + model::CleanPath(written.source.substr(1));
   } else if (!written.source.starts_with('/')) {
     out.path = std::filesystem::path(source).lexically_relative(project.folder).string();
-    if (out.path != "." && !compose::IsWithin(out.path, "..")) out.path.insert(0, "./");
+    if (out.path != "." && !model::IsWithin(out.path, "..")) out.path.insert(0, "./");
   }
   const Fields creates = given["bind"]["create_host_path"];
   out.creates = creates ? creates.flag() : written.short_form || !out.path.empty();

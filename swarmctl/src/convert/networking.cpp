@@ -3,8 +3,8 @@
 
 #include "convert/conversion.h"
 #include "convert/ports.h"
-#include "privileges/labels.h"
-#include "privileges/network_mode.h"
+#include "model/options.h"
+#include "privileges/publish_addresses.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -40,7 +40,7 @@ Status ConvertNetworkMode(Conversion& all, const Fields& mode, ServiceDraft& ser
     return mode.Error(path + " cannot be combined with networks; remove one of them");
   }
   if (mode.text() == "none") {
-    (*service.container().mutable_labels())[std::string(privileges::kNetworkModeLabel)] = "none";
+    option::kNetworkMode.Set(service.container().mutable_labels(), "none");
     return Status::Ok();
   }
   // The colon avoids a collision, because no network key in a file can contain a colon.
@@ -85,7 +85,7 @@ Status ConvertPorts(Conversion& all, ServiceDraft& service) {
                         "kernel forwards nothing from ::1");
   }
   const std::string addresses = privileges::FormatAddresses(ports);
-  if (!addresses.empty()) service.SetLabel(privileges::kPublishAddressLabel, addresses);
+  if (!addresses.empty()) option::kPublishAddress.Set(service.labels(), addresses);
   return Status::Ok();
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "convert/conversion.h"
+#include "model/stack.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -24,7 +25,7 @@ StackVolume ToVolume(const std::string& stack, const config::Entry& entry) {
   out.name = ObjectName(stack, entry.key, definition);
   if (out.external) return out;
   definition["labels"].InsertInto(out.options.mutable_labels());
-  (*out.options.mutable_labels())[kNamespace] = stack;
+  model::SetStack(stack, out.options.mutable_labels());
   if (!definition["driver"].text().empty() || definition["driver_opts"]) {
     out.options.mutable_driver_config()->set_name(definition["driver"].text());
     definition["driver_opts"].InsertInto(out.options.mutable_driver_config()->mutable_options());
@@ -43,7 +44,7 @@ StackFile ToFile(const std::string& stack, const config::Entry& entry) {
   definition["driver_opts"].InsertInto(&out.driver_options);
   out.templating = definition["template_driver"].text();
   definition["labels"].InsertInto(&out.labels);
-  out.labels[kNamespace] = stack;
+  model::SetStack(stack, &out.labels);
   return out;
 }
 
@@ -164,7 +165,7 @@ StackNetwork ToNetwork(const std::string& stack, const std::string& key, const F
   std::ranges::replace(name, '.', '-');
   spec.mutable_annotations()->set_name(name);
   definition["labels"].InsertInto(spec.mutable_annotations()->mutable_labels());
-  (*spec.mutable_annotations()->mutable_labels())[kNamespace] = stack;
+  model::SetStack(stack, spec.mutable_annotations()->mutable_labels());
   const std::string& driver = definition["driver"].text();
   spec.mutable_driver_config()->set_name(driver.empty() ? "overlay" : driver);
   definition["driver_opts"].InsertInto(spec.mutable_driver_config()->mutable_options());

@@ -9,24 +9,19 @@
 #include <utility>
 
 #include "convert/conversion.h"
-#include "privileges/labels.h"
-#include "privileges/network_mode.h"
+#include "kit/caller.h"
+#include "model/service.h"
 #include "rollout/equivalence.h"
-#include "rollout/node_labels.h"
-#include "service_data/labels.h"
-#include "swarm/placement.h"
 
 namespace swarm::ctl::convert {
 namespace {
 
-using Labels = google::protobuf::Map<std::string, std::string>;
-
 // Copies only selected labels, because other labels could make a proxy or automation act on the
 // step.
-void InheritLabels(const Labels& service, Labels* step) {
-  for (const std::string_view key : {std::string_view(kNamespace), std::string_view(kImageLabel),
-                                     kExecutorLabel, privileges::kDockerSocketLabel,
-                                     privileges::kNetworkModeLabel, service_data::kPolicyLabel}) {
+void InheritLabels(const option::Labels& service, option::Labels* step) {
+  for (const std::string_view key :
+       {std::string_view(access::kStackLabel), std::string_view(kImageLabel), option::kExecutor.key,
+        option::kDockerSocket.key, option::kNetworkMode.key, option::kVolumes.key}) {
     if (const auto found = service.find(std::string(key)); found != service.end())
       step->insert(*found);
   }
@@ -35,11 +30,10 @@ void InheritLabels(const Labels& service, Labels* step) {
 void Inherit(const StackService& service, ServiceDraft& step) {
   const pb::TaskSpec& task = service.spec.task();
   pb::ContainerSpec& container = step.container();
-  InheritLabels(service.spec.annotations().labels(),
-                step.out.spec.mutable_annotations()->mutable_labels());
+  InheritLabels(service.spec.annotations().labels(), step.labels());
   InheritLabels(task.container().labels(), container.mutable_labels());
   if (const std::string& image = step.fields["image"].text(); !image.empty()) {
-    step.SetLabel(kImageLabel, image);
+    (*step.labels())[kImageLabel] = image;
     container.set_image(rollout::FamiliarImage(image));
   } else {
     container.set_image(task.container().image());
@@ -60,18 +54,17 @@ void Inherit(const StackService& service, ServiceDraft& step) {
 }
 
 // Warns of the service's anonymous volumes, which a step cannot see from its own container. Fails
-// if the service has swarm.volumes=exclusive and a writable mount: a step runs while the tasks of
+// if the service has swarm.volumes=exclusive and writes data: a step runs while the tasks of
 // the previous release still run, so it would be a second writer.
 Status CheckMounts(Conversion& all, ServiceDraft& service) {
   const Fields steps = service.fields["pre_start"];
-  const bool exclusive = rollout::ServiceLabel(service.out.spec, service_data::kPolicyLabel) ==
-                         service_data::kExclusive;
-  for (const pb::Mount& mount : service.container().mounts()) {
-    if (mount.type() == pb::Mount::VOLUME && mount.source().empty()) {
+  const model::Service wanted = model::Of(service.out.spec);
+  for (const model::Mount& mount : wanted.Mounts()) {
+    if (mount.Is(model::Mount::Kind::kAnonymous)) {
       all.Warn(steps,
                absl::StrCat(service.Path("pre_start"), " does not see the service's files in ",
                             mount.target(), ", because that volume has no name; give it one"));
-    } else if (exclusive && mount.type() != pb::Mount::TMPFS && !mount.readonly()) {
+    } else if (wanted.IsExclusive() && mount.WritesData()) {
       return steps.Error(absl::StrCat(
           service.Path("pre_start"), " would be a second writer of ", mount.target(),
           ", which swarm.volumes=exclusive forbids; move the steps into the service's command"));

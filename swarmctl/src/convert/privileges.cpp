@@ -4,8 +4,8 @@
 #include <set>
 
 #include "convert/conversion.h"
+#include "model/options.h"
 #include "output/words.h"
-#include "privileges/labels.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -95,7 +95,7 @@ void ConvertDevices(ServiceDraft& service) {
     if (!target.empty() && target != text) text += ":" + target;
     if (!permissions.empty() && permissions != "rwm") text += ":" + permissions;
   }
-  if (!devices.empty()) service.SetLabel(privileges::kDevicesLabel, Join(devices, ","));
+  if (!devices.empty()) option::kDevices.Set(service.labels(), Join(devices, ","));
 }
 
 // The GPU label holds a single request, so the file's requests are added up.
@@ -125,10 +125,10 @@ Status ConvertGpus(ServiceDraft& service) {
         "a service asks for GPUs either by count or by device_ids; use one of them");
   }
   if (every) {
-    service.SetLabel(privileges::kGpusLabel, "all");
+    option::kGpus.Set(service.labels(), "all");
   } else if (count > 0 || !ids.empty()) {
-    service.SetLabel(privileges::kGpusLabel,
-                     ids.empty() ? std::to_string(count) : "device=" + Join(ids, ","));
+    option::kGpus.Set(service.labels(),
+                      ids.empty() ? std::to_string(count) : "device=" + Join(ids, ","));
   }
   return Status::Ok();
 }
@@ -142,7 +142,7 @@ Status ConvertPrivileges(Conversion& all, ServiceDraft& service) {
   for (const config::Node& option : service.fields["security_opt"].items()) {
     SWARM_RETURN_IF_ERROR(ConvertSecurityOption(all, Fields(option), service));
   }
-  if (service.fields["privileged"].flag()) service.SetLabel(privileges::kPrivilegedLabel, "true");
+  if (service.fields["privileged"].flag()) option::kPrivileged.Set(service.labels(), "true");
   ConvertDevices(service);
   return ConvertGpus(service);
 }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "convert/conversion.h"
+#include "model/stack.h"
 #include "output/words.h"
 
 namespace swarm::ctl::convert {
@@ -24,7 +25,7 @@ Status ConvertService(Conversion& all, ServiceDraft& service) {
   pb::Annotations* annotations = service.out.spec.mutable_annotations();
   annotations->set_name(ServiceName(all.stack.name, service.key));
   service.fields["deploy"]["labels"].InsertInto(annotations->mutable_labels());
-  service.SetLabel(kNamespace, all.stack.name);
+  model::SetStack(all.stack.name, service.labels());
   NoteKeyPlaces(service);
   for (const auto part : {ConvertBuild, ConvertContainer, ConvertDeployment, ConvertNetworking,
                           ConvertMounts, ConvertPrivileges}) {

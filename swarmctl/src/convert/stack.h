@@ -11,17 +11,14 @@
 
 #include "compose/project.h"
 #include "manager/client.h"
+#include "model/option.h"
 #include "rollout/objects.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl::convert {
 
-inline constexpr const char* kNamespace = "com.docker.stack.namespace";
 // The service label with the image as the file spells it.
 using rollout::kImageLabel;
-// The container label of a service with `pre_start`, and of the jobs of its steps. It is a number,
-// which a deployment raises to run all steps and replace the service's tasks.
-inline constexpr const char* kPreStartLabel = "swarm.pre-start";
 
 // Each `place` below is "file:line:column".
 
@@ -43,7 +40,7 @@ struct StackFile {
   std::string driver;  // the driver that supplies a secret's value in place of `data`
   std::map<std::string, std::string> driver_options;
   std::string templating;  // "golang", or empty
-  std::map<std::string, std::string> labels;
+  option::Labels labels;
 };
 
 struct StackVolume {

@@ -18,7 +18,7 @@
 #include "output/words.h"
 #include "run.h"
 #include "runtime/linux_files.h"
-#include "sdk/v1/commands.pb.h"
+#include "sdk/v1/commands.calls.h"
 #include "swarm/check.h"
 
 namespace swarm::ctl::described {
@@ -223,7 +223,7 @@ std::vector<std::string> AddClusterCommands(Command& root, const std::string& de
 
 Result<std::string> FetchDescriptions(Client& client, const Environment& environment,
                                       const std::string& socket) {
-  SWARM_ASSIGN_OR_RETURN(const Payload answer, client.Wait("/swarm.sdk.Commands/ListCommands", {}));
+  SWARM_ASSIGN_OR_RETURN(const Payload answer, client.Wait(sdk::Commands::kListCommands.path, {}));
   std::string bytes = answer.Bytes();
   if (environment.contexts_file.empty() || bytes == CachedDescriptions(environment, socket))
     return bytes;

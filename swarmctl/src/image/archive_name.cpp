@@ -1,6 +1,5 @@
 #include "image/archive_name.h"
 
-#include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include <string_view>
 
 #include "image/calls.h"
+#include "tar/reader.h"
 
 namespace swarm::ctl {
 namespace {
@@ -28,10 +28,10 @@ std::string NameAt(const nlohmann::json& file, const char* list, const char* nam
   return named ? file.at(text).get<std::string>() : "";
 }
 
-std::string ReadName(archive* reader) {
+std::string ReadName(int archive_file) {
+  tar::Reader reader(archive_file, kBlockBytes, tar::kGzip | tar::kBzip2 | tar::kXz | tar::kZstd);
   std::string oci_name;
-  archive_entry* entry = nullptr;
-  while (archive_read_next_header(reader, &entry) == ARCHIVE_OK) {
+  while (archive_entry* entry = reader.Next()) {
     const char* stored = archive_entry_pathname(entry);
     std::string_view path = stored != nullptr ? stored : "";
     if (path.starts_with("./")) path.remove_prefix(2);
@@ -41,7 +41,7 @@ std::string ReadName(archive* reader) {
     }
     const bool is_docker_manifest = path == "manifest.json";
     std::string text(static_cast<std::size_t>(size), '\0');
-    if (archive_read_data(reader, text.data(), text.size()) != size) return "";
+    if (reader.Read(text) != text.size()) return "";
     const auto file = nlohmann::json::parse(text, nullptr, false);
     if (is_docker_manifest)
       return file.size() == 1 ? NameAt(file, "/0/RepoTags", "/0/RepoTags/0") : "";
@@ -84,15 +84,11 @@ Status MakeSeekable(OpenFile* file, const std::string& source) {
 }
 
 std::string OnlyNameInArchive(std::FILE* file) {
-  const std::unique_ptr<archive, int (*)(archive*)> reader(archive_read_new(), archive_read_free);
-  archive_read_support_filter_gzip(reader.get());
-  archive_read_support_filter_bzip2(reader.get());
-  archive_read_support_filter_xz(reader.get());
-  archive_read_support_filter_zstd(reader.get());
-  archive_read_support_format_tar(reader.get());
-  const bool open = archive_read_open_FILE(reader.get(), file) == ARCHIVE_OK;
-  std::string name = open ? ReadName(reader.get()) : "";
-  return std::fseek(file, 0, SEEK_SET) == 0 ? name : "";
+  // Restore the descriptor's position afterwards, because the stream's buffer relies on it.
+  const int descriptor = fileno(file);
+  const off_t position = lseek(descriptor, 0, SEEK_CUR);
+  std::string name = lseek(descriptor, 0, SEEK_SET) == 0 ? ReadName(descriptor) : "";
+  return lseek(descriptor, position, SEEK_SET) == position ? name : "";
 }
 
 }  // namespace swarm::ctl

@@ -8,13 +8,13 @@
 
 #include "manager/adapter.h"
 #include "output/words.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::ctl {
 namespace {
 
 namespace api = ::swarmd::v1;
 
-constexpr std::string_view kService = "/swarmd.v1.Images/";
 constexpr std::size_t kPieceBytes = 1 << 20;
 
 Result<std::shared_ptr<Channel>> Connect(const Invocation& run) {
@@ -27,20 +27,12 @@ CallOptions OptionsOf(const Invocation& run) {
   return out;
 }
 
-template <class Response>
-Result<Response> Unpack(const Result<Payload>& reply) {
-  SWARM_RETURN_IF_ERROR(ExplainLack(peers::kImageStore, reply.status()));
-  SWARM_ASSIGN_OR_RETURN(const auto response, reply->As<Response>());
-  return *response;
-}
-
-template <class Response, class Request>
-Result<Response> Call(Invocation& run, const char* method, Request request) {
+template <class Request, class Response>
+Result<Response> Call(Invocation& run, UnaryMethod<Request, Response> method, Request request) {
   SWARM_ASSIGN_OR_RETURN(const auto channel, Connect(run));
-  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
-  channel->Call(std::string(kService) + method, OptionsOf(run), Payload::Of(std::move(request)),
-                [box](Result<Payload> reply) { box->Put(std::move(reply)); });
-  return Unpack<Response>(box->Take());
+  const auto reply = BeginCall(*channel, method, OptionsOf(run), std::move(request))->Take();
+  SWARM_RETURN_IF_ERROR(ExplainLack(peers::kImageStore, reply.status()));
+  return **reply;
 }
 
 // Sends one piece at a time, so that memory does not grow with the file. It stops early if the
@@ -69,7 +61,7 @@ Status CannotRead(const std::string& path) {
 }
 
 Result<api::ListImagesResponse> ListImages(Invocation& run) {
-  return Call<api::ListImagesResponse>(run, "ListImages", api::ListImagesRequest());
+  return Call(run, api::Images::kListImages, api::ListImagesRequest());
 }
 
 Result<api::RemoveImagesResponse> RemoveImage(Invocation& run, const std::string& image,
@@ -77,27 +69,30 @@ Result<api::RemoveImagesResponse> RemoveImage(Invocation& run, const std::string
   api::RemoveImageRequest request;
   request.set_image(image);
   request.set_force(force);
-  return Call<api::RemoveImagesResponse>(run, "RemoveImage", request);
+  return Call(run, api::Images::kRemoveImage, request);
 }
 
 Result<api::RemoveImagesResponse> PruneImages(Invocation& run, bool all) {
   api::PruneImagesRequest request;
   request.set_all(all);
-  return Call<api::RemoveImagesResponse>(run, "PruneImages", request);
+  return Call(run, api::Images::kPruneImages, request);
 }
 
 Result<api::LoadImagesResponse> LoadImages(Invocation& run, std::FILE* file,
                                            const std::string& source, const std::string& name) {
   SWARM_ASSIGN_OR_RETURN(const auto channel, Connect(run));
-  const auto stream = channel->Open(std::string(kService) + "LoadImages", OptionsOf(run));
+  const auto stream = channel->Open(api::Images::kLoadImages.path, OptionsOf(run));
   Answers answers(stream);
   // The answer is asked for before the upload, so that a refusal is noticed at once.
   answers.Wait(Duration::zero());
   SWARM_RETURN_IF_ERROR(SendArchive(file, source, name, *stream));
   const Answers::Message answer = answers.Next();
   if (answer.ok() && !*answer) return Status(Code::kInternal, "the node sent no answer");
-  return Unpack<api::LoadImagesResponse>(answer.ok() ? Result<Payload>(**answer)
-                                                     : Result<Payload>(answer.status()));
+  const Result<Payload> reply =
+      answer.ok() ? Result<Payload>(**answer) : Result<Payload>(answer.status());
+  SWARM_RETURN_IF_ERROR(ExplainLack(peers::kImageStore, reply.status()));
+  SWARM_ASSIGN_OR_RETURN(const auto response, reply->As<api::LoadImagesResponse>());
+  return *response;
 }
 
 }  // namespace swarm::ctl

@@ -11,10 +11,11 @@
 
 #include "base/host_port.h"
 #include "cluster/join_command.h"
-#include "network_report/labels.h"
+#include "conditions/node_report.h"
 #include "network_report/report.h"
 #include "networks/network_check.h"
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -34,9 +35,9 @@ PathEnd EndOf(const pb::Node& node) {
 
 // Like EndOf, but with the address for overlay traffic (--data-path-addr), if the node has one.
 PathEnd OverlayEndOf(const pb::Node& node) {
-  const auto& labels = node.description().engine().labels();
-  const auto address = labels.find(network_report::kDataPathLabel);
-  return address == labels.end() ? EndOf(node) : PathEnd{EndOf(node).name, address->second};
+  const std::string& address =
+      conditions::ValueOf(node.description(), conditions::NodeFact::kDataPath);
+  return address.empty() ? EndOf(node) : PathEnd{EndOf(node).name, address};
 }
 
 class FirewallRules {
@@ -168,7 +169,7 @@ void ProbeManagers(const RemoteMachine& machine, const pb::ListNodesResponse& no
 }  // namespace
 
 Status ExplainFailedJoin(Invocation& run, const RemoteMachine& machine, const Status& error) {
-  const auto nodes = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  const auto nodes = run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
   const auto manager = AddressToJoin(run.client);
   if (error.code() != Code::kFailedPrecondition || !nodes.ok() || !manager.ok()) return error;
   const PortProbe probe = machine.Probe(*manager);
@@ -209,7 +210,7 @@ void CheckNetworkOf(Invocation& run, const std::vector<RemoteMachine>& added) {
   const SteadyTime end = run.environment.steady() + kPathMeasurementTimeout;
   PathFindings found;
   do {
-    const auto nodes = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+    const auto nodes = run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
     if (!nodes.ok()) continue;
     found = ReadPaths(run, *nodes, ids);
     if (!found.complete) continue;

@@ -20,6 +20,7 @@
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
 #include "nodes/node_summary.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -184,7 +185,7 @@ Result<pb::Node> NodeOfMachine(Invocation& run, const RemoteMachine& machine) {
     return machine.Error("it has joined, but its state folder has no certificate");
   pb::GetNodeRequest request;
   request.set_node_id(machine.facts().node_id);
-  const auto found = run.client.Call<pb::GetNodeResponse>("GetNode", request);
+  const auto found = run.client.Call(pb::Control::kGetNode, request);
   if (found.ok()) return found->node();
   if (found.status().code() != Code::kNotFound) return found.status();
   return machine.Error(
@@ -218,7 +219,7 @@ Status AddMachine(Invocation& run, RemoteMachine& machine, const Newcomer& plan,
 }
 
 void WarnOfMixedVersions(Invocation& run) {
-  const auto found = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  const auto found = run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
   if (!found.ok()) return;
   std::set<std::string> versions;
   for (const pb::Node& node : found->nodes()) versions.insert(SwarmdVersionOf(node));

@@ -12,7 +12,9 @@
 #include "cli/errors.h"
 #include "manager/resolve.h"
 #include "nodes/node_data.h"
+#include "nodes/node_spec.h"
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -46,8 +48,8 @@ Result<pb::ListNodesResponse> NodesOnceAddressIsFree(Invocation& run,
                                                      const RemoteMachine& machine) {
   const SteadyTime end = run.environment.steady() + kNodeDownTimeout;
   for (bool first = true;; first = false) {
-    SWARM_ASSIGN_OR_RETURN(
-        auto all, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+    SWARM_ASSIGN_OR_RETURN(auto all,
+                           run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
     const auto holder = std::ranges::find_if(all.nodes(), [&](const pb::Node& node) {
       return !IsDeadNode(node) && !AddressInCommon(run, machine, node).empty();
     });
@@ -133,12 +135,9 @@ Status DemoteDeadManager(Invocation& run, const std::string& id) {
     Status status = node.status();
     if (node.ok() && node->spec().desired_role() == pb::MANAGER) {
       if (!IsDeadNode(*node)) return Bad("it is no longer down");
-      pb::UpdateNodeRequest request;
-      request.set_node_id(id);
-      *request.mutable_node_version() = node->meta().version();
-      *request.mutable_spec() = node->spec();
-      request.mutable_spec()->set_desired_role(pb::WORKER);
-      status = run.client.Call<pb::UpdateNodeResponse>("UpdateNode", request).status();
+      pb::NodeSpec spec = node->spec();
+      spec.set_desired_role(pb::WORKER);
+      status = WriteNodeSpec(run.client, *node, spec);
     } else if (node.ok() && !node->has_manager_status()) {
       return {};
     }
@@ -224,7 +223,7 @@ Status ReplaceNode(Invocation& run, const RemoteMachine& machine, const pb::Node
   pb::RemoveNodeRequest request;
   request.set_node_id(dead.id());
   // Without `force`, the leader refuses if the node has come back meanwhile.
-  if (status.ok()) status = run.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status();
+  if (status.ok()) status = run.client.Call(pb::Control::kRemoveNode, request).status();
   if (status.ok() || status.code() == Code::kNotFound) return {};
   return machine.Error("it cannot replace the node " + name + ": " + status.message());
 }

@@ -1,14 +1,12 @@
 #include "machines/plugin_builds.h"
 
 #include <absl/strings/str_replace.h>
-#include <archive.h>
 #include <archive_entry.h>
 #include <elf.h>
 #include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstring>
-#include <memory>
 #include <utility>
 #include "base/encoding.h"
 #include "cli/errors.h"
@@ -18,6 +16,7 @@
 #include "pki/text_keys.h"
 #include "runtime/linux_files.h"
 #include "swarm/files.h"
+#include "tar/reader.h"
 
 namespace swarm::ctl {
 namespace {
@@ -43,25 +42,15 @@ std::string_view FingerprintIn(std::string_view bytes) {
 }
 
 // Returns the content of the first member whose name contains `part`, or "" if there is none.
-std::string MemberOfArchive(const std::string& bytes, std::string_view part) {
-  const std::unique_ptr<archive, int (*)(archive*)> reader(archive_read_new(), archive_read_free);
-  archive_read_support_filter_gzip(reader.get());
-  archive_read_support_filter_xz(reader.get());
-  archive_read_support_filter_zstd(reader.get());
-  archive_read_support_format_ar(reader.get());
-  archive_read_support_format_tar(reader.get());
-  std::string out;
-  if (archive_read_open_memory(reader.get(), bytes.data(), bytes.size()) != ARCHIVE_OK) return out;
-  archive_entry* entry = nullptr;
-  while (out.empty() && archive_read_next_header(reader.get(), &entry) == ARCHIVE_OK) {
+std::string MemberOfArchive(std::string_view bytes, std::string_view part) {
+  tar::Reader reader([&bytes] { return std::exchange(bytes, {}); },
+                     tar::kGzip | tar::kXz | tar::kZstd | tar::kAr);
+  while (archive_entry* entry = reader.Next()) {
     const char* name = archive_entry_pathname(entry);
     if (name == nullptr || !std::string_view(name).contains(part)) continue;
-    std::array<char, 1 << 16> block{};
-    for (la_ssize_t size = 0;
-         (size = archive_read_data(reader.get(), block.data(), block.size())) > 0;)
-      out.append(block.data(), size);
+    if (std::string content = reader.ReadAll(); !content.empty()) return content;
   }
-  return out;
+  return "";
 }
 
 }  // namespace

@@ -8,13 +8,14 @@
 #include "base/plugin_faults.h"
 #include "cli/errors.h"
 #include "cli/registration.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "machines/former_plugin.h"
 #include "machines/machine_plugins.h"
 #include "machines/plugin_builds.h"
 #include "machines/rolling_change.h"
 #include "output/words.h"
 #include "plugin_list/plugin_list.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -37,10 +38,10 @@ NodeStep PluginStep(RemoteMachine& machine, std::string text, const FileChanges&
 // because a node is ready even while an optional plugin keeps failing.
 Status CheckPluginRuns(const RemoteMachine& machine, const pb::Node& node,
                        const std::string& name) {
-  const auto& labels = node.description().engine().labels();
-  const auto fault = labels.find(std::string(conditions::kLoggedPrefix) +
-                                 std::string(base::kFailedPluginModule) + name);
-  return fault == labels.end() ? Status::Ok() : machine.Error(Escaped(fault->second));
+  const std::string& fault = conditions::MessageOf(
+      node.description(),
+      {conditions::FaultKind::kLogged, std::string(base::kFailedPluginModule) + name});
+  return fault.empty() ? Status::Ok() : machine.Error(Escaped(fault));
 }
 
 bool HasSettings(const MachinePlugin& plugin) {
@@ -221,8 +222,8 @@ Status SettingsComparison::Check(const std::string& name) const {
 
 Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& password) {
   if (!machine.facts().cluster_id.empty()) return {};
-  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListNodesResponse>(
-                                               "ListNodes", pb::ListNodesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   const auto leader = std::ranges::find_if(
       found.nodes(), [](const pb::Node& node) { return node.manager_status().leader(); });
   const auto running = leader == found.nodes().end() ? std::nullopt : plugin_list::Of(*leader);

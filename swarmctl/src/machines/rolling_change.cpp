@@ -14,7 +14,8 @@
 #include "output/words.h"
 #include "pki/text_keys.h"
 #include "plugin_list/plugin_list.h"
-#include "swarmkit/v1/ca.pb.h"
+#include "swarmkit/v1/ca.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 
@@ -50,8 +51,8 @@ Result<RemoteMachine*> RollingChange::MachineOf(const pb::Node& node, const std:
 
 Status RollingChange::Apply() {
   if (run_.flags.Bool("dry-run")) return {};
-  SWARM_ASSIGN_OR_RETURN(const auto lock, run_.client.CallService<pb::GetUnlockKeyResponse>(
-                                              "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto lock,
+                         run_.client.Call(pb::CA::kGetUnlockKey, pb::GetUnlockKeyRequest()));
   if (!lock.unlock_key().empty()) unlock_key_ = pki::FormatUnlockKey(lock.unlock_key());
   for (const pb::Node& node : nodes_) {
     if (node.has_manager_status() && pending_.contains(node.id()))
@@ -93,8 +94,8 @@ Status RollingChange::Retry(const std::function<Status()>& attempt, Duration lim
 }
 
 Status RollingChange::ReadNodes() {
-  SWARM_ASSIGN_OR_RETURN(const auto found, run_.client.Call<pb::ListNodesResponse>(
-                                               "ListNodes", pb::ListNodesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         run_.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   nodes_.assign(found.nodes().begin(), found.nodes().end());
   SortForUpgrade(nodes_);
   return {};

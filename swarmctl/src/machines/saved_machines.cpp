@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 #include "contexts/contexts.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -41,8 +42,8 @@ Result<MachineAddresses> SavedMachines(const Environment& environment,
 }
 
 Status SaveMachines(Invocation& run, const std::string& cluster_id, const MachineAddresses& added) {
-  SWARM_ASSIGN_OR_RETURN(const auto nodes, run.client.Call<pb::ListNodesResponse>(
-                                               "ListNodes", pb::ListNodesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto nodes,
+                         run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
   bool any = false;
   for (auto& [name, context] : contexts.by_name) {

@@ -13,6 +13,7 @@
 #include "nodes/node_summary.h"
 #include "output/words.h"
 #include "plugin_list/plugin_list.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -47,8 +48,8 @@ class ClusterUpgrade {
   // Includes the nodes of --skip, because they have to work with the upgraded nodes too.
   Status CheckRunningReleases() {
     SWARM_ASSIGN_OR_RETURN(const std::string target, folder_.Version());
-    SWARM_ASSIGN_OR_RETURN(const auto found, run_.client.Call<pb::ListNodesResponse>(
-                                                 "ListNodes", pb::ListNodesRequest()));
+    SWARM_ASSIGN_OR_RETURN(const auto found,
+                           run_.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
     for (const pb::Node& node : found.nodes()) {
       const std::string release = SwarmdVersionOf(node);
       if (release.empty()) continue;

@@ -8,18 +8,18 @@
 #include "cli/command.h"
 #include "constraint/needs.h"
 #include "service/placement.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 
 // Leaves out facts that cannot be read, because a command must not fail for the sake of a warning.
 inline services::ClusterFacts ReadClusterFacts(Client& client, bool with_networks) {
   services::ClusterFacts out;
-  auto nodes = client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  auto nodes = client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
   if (!nodes.ok()) return out;
   for (pb::Node& node : *nodes->mutable_nodes()) out.nodes.push_back(std::move(node));
   if (!with_networks) return out;
-  const auto found =
-      client.Call<pb::ListNetworksResponse>("ListNetworks", pb::ListNetworksRequest());
+  const auto found = client.Call(pb::Control::kListNetworks, pb::ListNetworksRequest());
   if (!found.ok()) return out;
   for (const pb::Network& network : found->networks()) {
     out.network_drivers[network.id()] = constraint::DriverOf(network);

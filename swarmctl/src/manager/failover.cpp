@@ -9,6 +9,7 @@
 #include "manager/client.h"
 #include "manager/ssh_tunnel.h"
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -110,12 +111,9 @@ class FailoverChannel final : public Channel {
 Status ProbeManager(Channel& channel, const std::string& address, const CheckCluster& check) {
   CallOptions options;
   options.timeout = std::chrono::seconds(5);
-  const auto box = std::make_shared<Mailbox<Result<Payload>>>();
-  channel.Call("/docker.swarmkit.v1.Control/ListClusters", std::move(options),
-               Payload::Of(pb::ListClustersRequest()),
-               [box](Result<Payload> reply) { box->Put(std::move(reply)); });
-  SWARM_ASSIGN_OR_RETURN(const Payload reply, box->Take());
-  SWARM_ASSIGN_OR_RETURN(const auto list, reply.As<pb::ListClustersResponse>());
+  SWARM_ASSIGN_OR_RETURN(
+      const auto list,
+      BeginCall(channel, pb::Control::kListClusters, std::move(options), {})->Take());
   return check(list->clusters().empty() ? "" : list->clusters(0).id(), address);
 }
 

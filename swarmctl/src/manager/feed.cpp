@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
+#include "swarmkit/v1/watch.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -49,11 +51,11 @@ void DropUnusedFields(Object*) {}
 
 using Objects = std::vector<pb::Object>;
 
-template <class Response, class Request, class Item>
-Status Add(Client& client, const char* method,
+template <class Request, class Response, class Item>
+Status Add(Client& client, UnaryMethod<Request, Response> method,
            google::protobuf::RepeatedPtrField<Item>* (Response::*items)(),
            Item* (pb::Object::*place)(), Objects* out) {
-  auto response = client.Call<Response>(method, Request());
+  auto response = client.Call(method, Request());
   if (!response.ok()) return response.status();
   for (Item& item : *((*response).*items)()) {
     DropUnusedFields(&item);
@@ -65,38 +67,35 @@ Status Add(Client& client, const char* method,
 Status AddAll(Client& client, const std::string& kind, Objects* out) {
   using O = pb::Object;
   if (kind == "node") {
-    return Add<pb::ListNodesResponse, pb::ListNodesRequest, pb::Node>(
-        client, "ListNodes", &pb::ListNodesResponse::mutable_nodes, &O::mutable_node, out);
+    return Add(client, pb::Control::kListNodes, &pb::ListNodesResponse::mutable_nodes,
+               &O::mutable_node, out);
   }
   if (kind == "service") {
-    return Add<pb::ListServicesResponse, pb::ListServicesRequest, pb::Service>(
-        client, "ListServices", &pb::ListServicesResponse::mutable_services, &O::mutable_service,
-        out);
+    return Add(client, pb::Control::kListServices, &pb::ListServicesResponse::mutable_services,
+               &O::mutable_service, out);
   }
   if (kind == "task") {
-    return Add<pb::ListTasksResponse, pb::ListTasksRequest, pb::Task>(
-        client, "ListTasks", &pb::ListTasksResponse::mutable_tasks, &O::mutable_task, out);
+    return Add(client, pb::Control::kListTasks, &pb::ListTasksResponse::mutable_tasks,
+               &O::mutable_task, out);
   }
   if (kind == "network") {
-    return Add<pb::ListNetworksResponse, pb::ListNetworksRequest, pb::Network>(
-        client, "ListNetworks", &pb::ListNetworksResponse::mutable_networks, &O::mutable_network,
-        out);
+    return Add(client, pb::Control::kListNetworks, &pb::ListNetworksResponse::mutable_networks,
+               &O::mutable_network, out);
   }
   if (kind == "secret") {
-    return Add<pb::ListSecretsResponse, pb::ListSecretsRequest, pb::Secret>(
-        client, "ListSecrets", &pb::ListSecretsResponse::mutable_secrets, &O::mutable_secret, out);
+    return Add(client, pb::Control::kListSecrets, &pb::ListSecretsResponse::mutable_secrets,
+               &O::mutable_secret, out);
   }
   if (kind == "config") {
-    return Add<pb::ListConfigsResponse, pb::ListConfigsRequest, pb::Config>(
-        client, "ListConfigs", &pb::ListConfigsResponse::mutable_configs, &O::mutable_config, out);
+    return Add(client, pb::Control::kListConfigs, &pb::ListConfigsResponse::mutable_configs,
+               &O::mutable_config, out);
   }
   if (kind == "volume") {
-    return Add<pb::ListVolumesResponse, pb::ListVolumesRequest, pb::Volume>(
-        client, "ListVolumes", &pb::ListVolumesResponse::mutable_volumes, &O::mutable_volume, out);
+    return Add(client, pb::Control::kListVolumes, &pb::ListVolumesResponse::mutable_volumes,
+               &O::mutable_volume, out);
   }
-  return Add<pb::ListClustersResponse, pb::ListClustersRequest, pb::Cluster>(
-      client, "ListClusters", &pb::ListClustersResponse::mutable_clusters, &O::mutable_cluster,
-      out);
+  return Add(client, pb::Control::kListClusters, &pb::ListClustersResponse::mutable_clusters,
+             &O::mutable_cluster, out);
 }
 
 }  // namespace
@@ -118,8 +117,7 @@ Status Feed::Begin(News* out) {
   Metadata metadata;
   if (past) metadata.emplace("swarm-resume", "oldest");
   SWARM_ASSIGN_OR_RETURN(
-      Answers answers,
-      client_.Open("Watch/Watch", Payload::Of(RequestFor(options_)), std::move(metadata)));
+      Answers answers, client_.Open(pb::Watch::kWatch, RequestFor(options_), std::move(metadata)));
   // Normally the stream begins with an empty message. If past changes were requested, they come
   // first, and the empty message marks their end.
   Result<std::optional<Payload>> first = std::optional<Payload>();

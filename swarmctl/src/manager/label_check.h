@@ -6,6 +6,7 @@
 
 #include "cli/command.h"
 #include "service/label_warnings.h"
+#include "swarmd/v1/labels.calls.h"
 
 namespace swarm::ctl {
 
@@ -19,8 +20,8 @@ class LabelCheck {
   void Warn(const std::string& subject, const Spec& spec) {
     if (!services::HasOwnLabels(spec)) return;
     if (!known_) {
-      known_.emplace(run_.client.CallService<services::LabelList>(
-          services::kListLabels, ::swarmd::v1::ListLabelsRequest()));
+      known_.emplace(
+          run_.client.Call(swarmd::v1::Labels::kListLabels, ::swarmd::v1::ListLabelsRequest()));
     }
     const services::LabelList* known = known_->ok() ? &**known_ : nullptr;
     const std::string start = subject + ": ";

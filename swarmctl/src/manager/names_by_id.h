@@ -7,7 +7,8 @@
 #include <utility>
 
 #include "manager/client.h"
-#include "swarmd/v1/audit.pb.h"
+#include "swarmd/v1/audit.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 
@@ -16,11 +17,10 @@ namespace swarm::ctl {
 class NamesById {
  public:
   explicit NamesById(Client& client) : client_(client) {
-    const auto networks =
-        Ask<pb::ListNetworksResponse>("Control/ListNetworks", pb::ListNetworksRequest());
+    const auto networks = Ask(pb::Control::kListNetworks, pb::ListNetworksRequest());
     for (const pb::Network& network : networks.networks())
       names_[network.id()] = network.spec().annotations().name();
-    const auto nodes = Ask<pb::ListNodesResponse>("Control/ListNodes", pb::ListNodesRequest());
+    const auto nodes = Ask(pb::Control::kListNodes, pb::ListNodesRequest());
     for (const pb::Node& node : nodes.nodes()) names_[node.id()] = node.description().hostname();
   }
 
@@ -32,8 +32,7 @@ class NamesById {
     request.set_object(id);
     request.set_changes(true);
     request.set_limit(1);
-    const auto found =
-        Ask<swarmd::v1::ListRecordsResponse>("/swarmd.v1.Audit/ListRecords", std::move(request));
+    const auto found = Ask(swarmd::v1::Audit::kListRecords, std::move(request));
     if (!found.records().empty()) name->second = found.records(0).name();
     return name->second;
   }
@@ -42,17 +41,15 @@ class NamesById {
   const std::map<std::string, std::string>& all() const { return names_; }
 
  private:
-  template <class Response, class Request>
-  Response Ask(const std::string& method, Request request) {
-    const auto answer = client_.Begin(method, Payload::Of(std::move(request)));
+  template <class Request, class Response>
+  Response Ask(UnaryMethod<Request, Response> method, Request request) {
+    const auto answer = client_.Begin(method, std::move(request));
     if (!answer.ok()) return {};
     if (!(*answer)->Wait(std::chrono::seconds(2))) {
       timed_out_ = true;
       return {};
     }
-    const Result<Payload> reply = (*answer)->Take();
-    if (!reply.ok()) return {};
-    const auto response = reply->As<Response>();
+    const auto response = (*answer)->Take();
     return response.ok() ? **response : Response();
   }
 

@@ -6,6 +6,7 @@
 
 #include "manager/client.h"
 #include "manager/resolve.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 
@@ -19,15 +20,13 @@ struct Secrets {
     return FindSecret(client, text, purpose);
   }
   static Result<std::vector<Object>> List(Client& client, const ListRequest& request = {}) {
-    SWARM_ASSIGN_OR_RETURN(const auto all,
-                           client.Call<pb::ListSecretsResponse>("ListSecrets", request));
+    SWARM_ASSIGN_OR_RETURN(const auto all, client.Call(pb::Control::kListSecrets, request));
     return std::vector<Object>(all.secrets().begin(), all.secrets().end());
   }
   static Result<Object> Create(Client& client, const Spec& spec) {
     pb::CreateSecretRequest request;
     *request.mutable_spec() = spec;
-    SWARM_ASSIGN_OR_RETURN(const auto made,
-                           client.Call<pb::CreateSecretResponse>("CreateSecret", request));
+    SWARM_ASSIGN_OR_RETURN(const auto made, client.Call(pb::Control::kCreateSecret, request));
     return made.secret();
   }
   static Status Update(Client& client, const Object& there, const Spec& spec) {
@@ -35,12 +34,12 @@ struct Secrets {
     request.set_secret_id(there.id());
     *request.mutable_secret_version() = there.meta().version();
     *request.mutable_spec() = spec;
-    return client.Call<pb::UpdateSecretResponse>("UpdateSecret", request).status();
+    return client.Call(pb::Control::kUpdateSecret, request).status();
   }
   static Status Remove(Client& client, const std::string& id) {
     pb::RemoveSecretRequest request;
     request.set_secret_id(id);
-    return client.Call<pb::RemoveSecretResponse>("RemoveSecret", request).status();
+    return client.Call(pb::Control::kRemoveSecret, request).status();
   }
 
   static void SetDriver(const std::string& name, Spec* spec) {
@@ -68,15 +67,13 @@ struct Configs {
     return FindConfig(client, text, purpose);
   }
   static Result<std::vector<Object>> List(Client& client, const ListRequest& request = {}) {
-    SWARM_ASSIGN_OR_RETURN(const auto all,
-                           client.Call<pb::ListConfigsResponse>("ListConfigs", request));
+    SWARM_ASSIGN_OR_RETURN(const auto all, client.Call(pb::Control::kListConfigs, request));
     return std::vector<Object>(all.configs().begin(), all.configs().end());
   }
   static Result<Object> Create(Client& client, const Spec& spec) {
     pb::CreateConfigRequest request;
     *request.mutable_spec() = spec;
-    SWARM_ASSIGN_OR_RETURN(const auto made,
-                           client.Call<pb::CreateConfigResponse>("CreateConfig", request));
+    SWARM_ASSIGN_OR_RETURN(const auto made, client.Call(pb::Control::kCreateConfig, request));
     return made.config();
   }
   static Status Update(Client& client, const Object& there, const Spec& spec) {
@@ -84,12 +81,12 @@ struct Configs {
     request.set_config_id(there.id());
     *request.mutable_config_version() = there.meta().version();
     *request.mutable_spec() = spec;
-    return client.Call<pb::UpdateConfigResponse>("UpdateConfig", request).status();
+    return client.Call(pb::Control::kUpdateConfig, request).status();
   }
   static Status Remove(Client& client, const std::string& id) {
     pb::RemoveConfigRequest request;
     request.set_config_id(id);
-    return client.Call<pb::RemoveConfigResponse>("RemoveConfig", request).status();
+    return client.Call(pb::Control::kRemoveConfig, request).status();
   }
 
   static void SetDriver(const std::string&, Spec*) {}  // configs have no driver

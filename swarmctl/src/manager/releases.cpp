@@ -2,19 +2,20 @@
 
 #include <utility>
 
+#include "swarmd/v1/releases.calls.h"
+
 namespace swarm::ctl {
 
 Result<Releases> ListReleases(Client& client, const std::string& stack) {
   swarmd::v1::ListReleasesRequest request;
   request.set_stack(stack);
-  SWARM_ASSIGN_OR_RETURN(auto found, client.CallService<swarmd::v1::ListReleasesResponse>(
-                                         ReleasesMethod("ListReleases"), request));
+  SWARM_ASSIGN_OR_RETURN(auto found, client.Call(swarmd::v1::Releases::kListReleases, request));
   return std::move(*found.mutable_releases());
 }
 
 Result<swarmd::v1::ListReleaseNeedsResponse> ListReleaseNeeds(Client& client) {
-  return client.CallService<swarmd::v1::ListReleaseNeedsResponse>(
-      ReleasesMethod("ListReleaseNeeds"), swarmd::v1::ListReleaseNeedsRequest());
+  return client.Call(swarmd::v1::Releases::kListReleaseNeeds,
+                     swarmd::v1::ListReleaseNeedsRequest());
 }
 
 }  // namespace swarm::ctl

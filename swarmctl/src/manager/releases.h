@@ -11,8 +11,6 @@ namespace swarm::ctl {
 using ::swarmd::v1::Release;
 using Releases = google::protobuf::RepeatedPtrField<Release>;
 
-inline std::string ReleasesMethod(const std::string& name) { return "/swarmd.v1.Releases/" + name; }
-
 // Returns the releases, oldest first. If the leader does not support releases, the error says what
 // to do.
 Result<Releases> ListReleases(Client& client, const std::string& stack);

@@ -9,6 +9,7 @@
 #include "output/output.h"
 #include "output/words.h"
 #include "slots/standbys.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -45,103 +46,89 @@ bool IsFinal(const Status& status) {
 struct NodeKind {
   using Object = pb::Node;
   using GetRequest = pb::GetNodeRequest;
-  using GetResponse = pb::GetNodeResponse;
   using ListRequest = pb::ListNodesRequest;
-  using ListResponse = pb::ListNodesResponse;
   static constexpr const char* kWord = "node";
-  static constexpr const char* kGet = "GetNode";
-  static constexpr const char* kList = "ListNodes";
+  static constexpr auto kGet = pb::Control::kGetNode;
+  static constexpr auto kList = pb::Control::kListNodes;
   static void SetId(GetRequest& request, const std::string& id) { request.set_node_id(id); }
-  static const Object& One(const GetResponse& response) { return response.node(); }
-  static const auto& All(const ListResponse& response) { return response.nodes(); }
+  static const Object& One(const auto& response) { return response.node(); }
+  static const auto& All(const auto& response) { return response.nodes(); }
 };
 
 struct ServiceKind {
   using Object = pb::Service;
   using GetRequest = pb::GetServiceRequest;
-  using GetResponse = pb::GetServiceResponse;
   using ListRequest = pb::ListServicesRequest;
-  using ListResponse = pb::ListServicesResponse;
   static constexpr const char* kWord = "service";
-  static constexpr const char* kGet = "GetService";
-  static constexpr const char* kList = "ListServices";
+  static constexpr auto kGet = pb::Control::kGetService;
+  static constexpr auto kList = pb::Control::kListServices;
   static void SetId(GetRequest& request, const std::string& id) { request.set_service_id(id); }
-  static const Object& One(const GetResponse& response) { return response.service(); }
-  static const auto& All(const ListResponse& response) { return response.services(); }
+  static const Object& One(const auto& response) { return response.service(); }
+  static const auto& All(const auto& response) { return response.services(); }
 };
 
 struct ClusterKind {
   using Object = pb::Cluster;
   using GetRequest = pb::GetClusterRequest;
-  using GetResponse = pb::GetClusterResponse;
   using ListRequest = pb::ListClustersRequest;
-  using ListResponse = pb::ListClustersResponse;
   static constexpr const char* kWord = "cluster";
-  static constexpr const char* kGet = "GetCluster";
-  static constexpr const char* kList = "ListClusters";
+  static constexpr auto kGet = pb::Control::kGetCluster;
+  static constexpr auto kList = pb::Control::kListClusters;
   static void SetId(GetRequest& request, const std::string& id) { request.set_cluster_id(id); }
-  static const Object& One(const GetResponse& response) { return response.cluster(); }
-  static const auto& All(const ListResponse& response) { return response.clusters(); }
+  static const Object& One(const auto& response) { return response.cluster(); }
+  static const auto& All(const auto& response) { return response.clusters(); }
 };
 
 struct NetworkKind {
   using Object = pb::Network;
   using GetRequest = pb::GetNetworkRequest;
-  using GetResponse = pb::GetNetworkResponse;
   using ListRequest = pb::ListNetworksRequest;
-  using ListResponse = pb::ListNetworksResponse;
   static constexpr const char* kWord = "network";
-  static constexpr const char* kGet = "GetNetwork";
-  static constexpr const char* kList = "ListNetworks";
+  static constexpr auto kGet = pb::Control::kGetNetwork;
+  static constexpr auto kList = pb::Control::kListNetworks;
   static void SetId(GetRequest& request, const std::string& id) { request.set_network_id(id); }
-  static const Object& One(const GetResponse& response) { return response.network(); }
-  static const auto& All(const ListResponse& response) { return response.networks(); }
+  static const Object& One(const auto& response) { return response.network(); }
+  static const auto& All(const auto& response) { return response.networks(); }
 };
 
 struct VolumeKind {
   using Object = pb::Volume;
   using GetRequest = pb::GetVolumeRequest;
-  using GetResponse = pb::GetVolumeResponse;
   using ListRequest = pb::ListVolumesRequest;
-  using ListResponse = pb::ListVolumesResponse;
   static constexpr const char* kWord = "volume";
-  static constexpr const char* kGet = "GetVolume";
-  static constexpr const char* kList = "ListVolumes";
+  static constexpr auto kGet = pb::Control::kGetVolume;
+  static constexpr auto kList = pb::Control::kListVolumes;
   static void SetId(GetRequest& request, const std::string& id) { request.set_volume_id(id); }
-  static const Object& One(const GetResponse& response) { return response.volume(); }
-  static const auto& All(const ListResponse& response) { return response.volumes(); }
+  static const Object& One(const auto& response) { return response.volume(); }
+  static const auto& All(const auto& response) { return response.volumes(); }
 };
 
 struct TaskKind {
   using Object = pb::Task;
   using GetRequest = pb::GetTaskRequest;
-  using GetResponse = pb::GetTaskResponse;
   using ListRequest = pb::ListTasksRequest;
-  using ListResponse = pb::ListTasksResponse;
   static constexpr const char* kWord = "task";
-  static constexpr const char* kGet = "GetTask";
-  static constexpr const char* kList = "ListTasks";
+  static constexpr auto kGet = pb::Control::kGetTask;
+  static constexpr auto kList = pb::Control::kListTasks;
   static void SetId(GetRequest& request, const std::string& id) { request.set_task_id(id); }
-  static const Object& One(const GetResponse& response) { return response.task(); }
-  static const auto& All(const ListResponse& response) { return response.tasks(); }
+  static const Object& One(const auto& response) { return response.task(); }
+  static const auto& All(const auto& response) { return response.tasks(); }
 };
 
 struct SecretKind {
   using Object = pb::Secret;
   using ListRequest = pb::ListSecretsRequest;
-  using ListResponse = pb::ListSecretsResponse;
   static constexpr const char* kWord = "secret";
-  static constexpr const char* kList = "ListSecrets";
-  static const auto& All(const ListResponse& response) { return response.secrets(); }
+  static constexpr auto kList = pb::Control::kListSecrets;
+  static const auto& All(const auto& response) { return response.secrets(); }
 };
 
 struct ConfigKind {
   using Object = pb::Config;
   using ListRequest = pb::ListConfigsRequest;
-  using ListResponse = pb::ListConfigsResponse;
   static constexpr const char* kWord = "config";
-  static constexpr const char* kList = "ListConfigs";
-  static const auto& All(const ListResponse& response) { return response.configs(); }
+  static constexpr auto kList = pb::Control::kListConfigs;
+  static const auto& All(const auto& response) { return response.configs(); }
 };
 
 template <class Kind>
@@ -149,8 +136,7 @@ using Found = std::vector<typename Kind::Object>;
 
 template <class Kind>
 Result<Found<Kind>> List(Client& client, const typename Kind::ListRequest& request) {
-  SWARM_ASSIGN_OR_RETURN(const auto response,
-                         client.Call<typename Kind::ListResponse>(Kind::kList, request));
+  SWARM_ASSIGN_OR_RETURN(const auto response, client.Call(Kind::kList, request));
   return Found<Kind>(Kind::All(response).begin(), Kind::All(response).end());
 }
 
@@ -207,7 +193,7 @@ Result<typename Kind::Object> Find(Client& client, const std::string& text) {
   SWARM_RETURN_IF_ERROR(CheckName<Kind>(text));
   typename Kind::GetRequest get;
   Kind::SetId(get, text);
-  const auto got = client.Call<typename Kind::GetResponse>(Kind::kGet, get);
+  const auto got = client.Call(Kind::kGet, get);
   if (got.ok()) return Kind::One(*got);
   if (IsFinal(got.status())) return got.status();
   SWARM_ASSIGN_OR_RETURN(auto found, ByName<Kind>(client, text));

@@ -32,18 +32,12 @@ constexpr const char* kForwardedSuffix = ".forwarded";
 std::optional<std::string> AskSsh(std::vector<std::string> words,
                                   const std::vector<std::string>& machine,
                                   std::string_view input = {}) {
-  constexpr std::size_t kMostOutput = 1 << 20;
   words.insert(words.begin(), "ssh");
   words.insert(words.end(), machine.begin(), machine.end());
-  const base::Fd in = base::MemoryFile(input);
-  const base::Fd out = base::MemoryFile();
-  if (!in || !out) return std::nullopt;
-  const pid_t child = base::Spawn({.command = std::move(words),
-                                   .environment = EnvironmentWith({}),
-                                   .descriptors = {in.get(), out.get(), base::kDevNull},
-                                   .search_path = true});
-  if (child < 0 || base::WaitForChild(child, std::chrono::minutes(1)) != 0) return std::nullopt;
-  return base::ReadMemoryFile(out, kMostOutput);
+  const base::Captured run = base::Capture(
+      {.command = std::move(words), .search_path = true, .inherits_environment = true},
+      {.input = input, .timeout = std::chrono::minutes(1)});
+  return run.status == 0 ? std::optional(run.output) : std::nullopt;
 }
 
 std::string SshSetting(const std::string& configuration, const std::string& name) {

@@ -98,7 +98,7 @@ Result<std::unique_ptr<SshTunnel>> SshTunnel::Open(const SshAddress& address,
   if (status.ok() && !tunnel->socket_)
     status = {Code::kUnavailable, "ssh did not forward the socket"};
   if (status.ok()) return tunnel;
-  if (tunnel->child_ < 0) return status;
+  if (!tunnel->child_) return status;
   return Status(status.code(), status.message() + "\n" + SshHint(address));
 }
 
@@ -137,10 +137,10 @@ Status SshTunnel::OpenForOneCommand(const SshAddress& address, const SshOptions&
 SshTunnel::~SshTunnel() { Stop(); }
 
 void SshTunnel::Stop() {
-  if (child_ < 0) return;
+  if (!child_) return;
   if (!own_forwarding_.empty()) sharing_.Cancel(own_forwarding_);
-  kill(child_, SIGTERM);
-  (void)base::WaitForChild(std::exchange(child_, -1), std::chrono::seconds(1));
+  child_.Signal(SIGTERM);
+  child_.Wait(std::chrono::seconds(1));
 }
 
 std::string SshTunnel::path() const {
@@ -155,23 +155,20 @@ bool SshTunnel::HasEnded() const {
 
 Status SshTunnel::Start(const SshAddress& address, const SshOptions& options,
                         std::vector<std::string> more) {
-  int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return CannotRunSsh();
-  const base::Fd child_input(ends[0]);
-  input_.Reset(ends[1]);
   // ssh makes its descriptors non-blocking, so it must not share those of swarmctl.
-  if (pipe2(ends, O_CLOEXEC) != 0) return CannotRunSsh();
-  output_.Reset(ends[0]);
-  const base::Fd child_output(ends[1]);
+  base::Fd child_input;
+  base::Fd child_output;
+  if (!base::MakePipe(child_input, input_) || !base::MakePipe(output_, child_output))
+    return CannotRunSsh();
   // Nobody reads ssh's output after the login, so verbose output would fill the pipe.
   more.emplace_back("-oLogLevel=INFO");
   if (!options.interactive) more.emplace_back("-oBatchMode=yes");
   auto command = SshCommand(address, more, "echo " + std::string(kLoginMark) + "; exec cat");
   child_ = base::Spawn({.command = std::move(command),
-                        .environment = EnvironmentWith({}),
                         .descriptors = {child_input.get(), child_output.get(), child_output.get()},
-                        .search_path = true});
-  return child_ < 0 ? CannotRunSsh() : Status::Ok();
+                        .search_path = true,
+                        .inherits_environment = true});
+  return child_ ? Status::Ok() : CannotRunSsh();
 }
 
 Status SshTunnel::AwaitLogin(const SshOptions& options, const Environment& environment) const {

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include <vector>
+#include "base/child_process.h"
 #include "base/fd.h"
 #include "cli/environment.h"
 #include "manager/ssh_sharing.h"
@@ -68,8 +69,8 @@ class SshTunnel {
   // The argument of ssh's -L, if the forwarding belongs to this tunnel alone. It is empty if later
   // commands use the socket too.
   std::string own_forwarding_;
-  pid_t child_ = -1;  // ssh, or -1 if an earlier command's login is reused
-  base::Fd input_;    // closing this ends ssh, even if swarmctl is killed
+  base::ChildProcess child_;  // ssh, or empty if an earlier command's login is reused
+  base::Fd input_;            // closing this ends ssh, even if swarmctl is killed
   base::Fd output_;
   base::Fd socket_;
 };

@@ -1,10 +1,11 @@
 #include "monitoring/findings.h"
 
+#include <fmt/core.h>
+
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <chrono>
-#include <format>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "peers/peers.h"
 #include "plugin_list/plugin_list.h"
 #include "swarm/problems.h"
+#include "swarmd/v1/problems.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -24,19 +26,14 @@ namespace {
 using swarmd::v1::ListedProblem;
 using swarmd::v1::ListManagersResponse;
 using Manager = ListManagersResponse::Manager;
-using Answer = std::shared_ptr<Mailbox<Result<Payload>>>;
 
 // Longer than the two seconds that the leader allows a plugin's check, and than a usual election.
 constexpr Duration kListProblemsTimeout = std::chrono::seconds(3);
 constexpr Duration kListManagersTimeout = std::chrono::seconds(2);
 
 std::optional<ListManagersResponse> ManagersKnownTo(Client& client) {
-  const auto answer = client.Begin("/swarmd.v1.Problems/ListManagers",
-                                   Payload::Of(swarmd::v1::ListManagersRequest()));
-  if (!answer.ok() || !(*answer)->Wait(kListManagersTimeout)) return std::nullopt;
-  const Result<Payload> payload = (*answer)->Take();
-  if (!payload.ok()) return std::nullopt;
-  const auto list = payload->As<ListManagersResponse>();
+  const auto list =
+      client.CallWithin(kListManagersTimeout, swarmd::v1::Problems::kListManagers, {});
   return list.ok() && !(*list)->managers().empty() ? std::optional(**list) : std::nullopt;
 }
 
@@ -116,7 +113,7 @@ swarmd::v1::ListProblemsResponse ProblemsUnder(const pb::Node& engine,
   problem.set_key(ProblemKey("cluster", "leader", "docker-engine"));
   problem.set_severity("degraded");
   problem.set_urgent(true);
-  problem.set_text(std::format(
+  problem.set_text(fmt::format(
       "The leader {} is a Docker Engine, so swarmd's rules for data and access do not hold: a task "
       "can start without its data, admission servers are not asked, and a task that mounts "
       "Docker's socket gets full access. "
@@ -134,27 +131,26 @@ swarmd::v1::ListProblemsResponse ProblemsUnder(const pb::Node& engine,
   return out;
 }
 
-Result<Findings> FindingsIn(Invocation& run, const Result<Payload>& answer) {
+Result<Findings> FindingsIn(Invocation& run,
+                            const ReplyOf<swarmd::v1::ListProblemsResponse>& answer) {
   if (IsLacking(answer.status())) {
     SWARM_ASSIGN_OR_RETURN(const auto managers, ListManagerNodes(run.client));
     const pb::Node* engine = LeadingEngineAmong(managers);
-    if (engine == nullptr) return ExplainLack(run.client, kListProblems, answer.status());
+    if (engine == nullptr)
+      return ExplainLack(run.client, swarmd::v1::Problems::kListProblems.path, answer.status());
     return Findings{ProblemsUnder(*engine, managers)};
   }
   if (answer.status().cause() == Cause::kNoLeader)
     return WithoutLeader(ManagersKnownToAny(run), answer.status());
   SWARM_RETURN_IF_ERROR(answer.status());
-  SWARM_ASSIGN_OR_RETURN(const auto list, answer->As<swarmd::v1::ListProblemsResponse>());
-  return Findings{*list};
+  return Findings{**answer};
 }
 
 }  // namespace
 
 Result<Findings> AskForFindings(Invocation& run) {
-  const auto ask = [&run] {
-    return run.client.Begin(kListProblems, Payload::Of(swarmd::v1::ListProblemsRequest()));
-  };
-  const Result<Answer> first = ask();
+  const auto ask = [&run] { return run.client.Begin(swarmd::v1::Problems::kListProblems, {}); };
+  const auto first = ask();
   if (!first.ok()) return FindingsIn(run, first.status());
   if ((*first)->Wait(kListProblemsTimeout)) return FindingsIn(run, (*first)->Take());
 
@@ -167,7 +163,7 @@ Result<Findings> AskForFindings(Invocation& run) {
   }
   // The first call may be stuck at a former leader that hangs, so make a second call.
   const bool has_user_timeout = run.client.timeout().has_value();
-  if (const Result<Answer> second = managers ? ask() : first; second.ok() && !(*first)->Wait({})) {
+  if (const auto second = managers ? ask() : first; second.ok() && !(*first)->Wait({})) {
     if (has_user_timeout || (*second)->Wait(managers ? kListProblemsTimeout : Duration()))
       return FindingsIn(run, (*second)->Take());
   }

@@ -11,8 +11,6 @@ namespace swarm::ctl {
 
 class Invocation;
 
-inline constexpr const char* kListProblems = "/swarmd.v1.Problems/ListProblems";
-
 // Formats a problem, wrapped to `width`, which is the terminal's width or 0. The problem's
 // suggested command is never wrapped, so that it can be copied.
 std::vector<std::string> LinesOfProblem(const swarmd::v1::ListedProblem& problem, std::size_t width,

@@ -9,6 +9,7 @@
 #include "monitoring/usage.h"
 #include "nodes/node_summary.h"
 #include "output/listing.h"
+#include "swarmd/v1/usage.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -143,7 +144,7 @@ Status Stats(Invocation& run) {
     request.add_service_ids(service.id());
   }
   SWARM_ASSIGN_OR_RETURN(api::GetUsageResponse usage,
-                         run.client.CallService<api::GetUsageResponse>(kGetUsage, request));
+                         run.client.Call(api::Usage::kGetUsage, request));
   if (request.services()) ShowServiceUsage(run, form, usage);
   if (request.tasks()) ShowTaskUsage(run, form, usage);
   if (request.nodes()) ShowNodeUsage(run, form, usage);

@@ -4,10 +4,11 @@
 #include "cli/command.h"
 #include "cli/errors.h"
 #include "cli/registration.h"
-#include "kit/caller.h"
+#include "model/stack.h"
 #include "monitoring/findings.h"
 #include "monitoring/problem_text.h"
 #include "output/listing.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/service_reports.h"
 
 namespace swarm::ctl {
@@ -37,9 +38,8 @@ std::string LinesOfUnchecked(const Findings& findings) {
 // that is stopped or still starting is not a problem, but may be what the user looks for.
 Result<std::string> StatesOfServices(Invocation& run, const std::string& stack) {
   pb::ListServicesRequest request;
-  if (!stack.empty()) (*request.mutable_filters()->mutable_labels())[access::kStackLabel] = stack;
-  SWARM_ASSIGN_OR_RETURN(const auto found,
-                         run.client.Call<pb::ListServicesResponse>("ListServices", request));
+  if (!stack.empty()) model::SetStack(stack, request.mutable_filters()->mutable_labels());
+  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call(pb::Control::kListServices, request));
   if (found.services().empty() && !stack.empty())
     return Bad("stack " + stack + " not found\nhint: `swarmctl stack ls` lists the stacks");
   SWARM_ASSIGN_OR_RETURN(auto reports, AskForReports(run, PointersTo(found.services())));

@@ -13,6 +13,10 @@
 #include "monitoring/usage.h"
 #include "output/listing.h"
 #include "storage/local_volumes.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmd/v1/problems.calls.h"
+#include "swarmd/v1/task_lists.calls.h"
+#include "swarmd/v1/usage.calls.h"
 #include "tasks/service_reports.h"
 
 namespace swarm::ctl {
@@ -45,7 +49,7 @@ class BoardSource {
   BoardSource(Invocation& run, Board& board) : run_(run), board_(board) {}
 
   Status Begin() {
-    const auto summary = run_.client.CallService<Summary>(kGetTaskSummary, SummaryRequest());
+    const auto summary = run_.client.Call(swarmd::v1::TaskLists::kGetTaskSummary, SummaryRequest());
     has_summaries_ = !IsLacking(summary.status());
     if (has_summaries_ && !summary.ok()) return summary.status();
     std::uint64_t tasks = 0;
@@ -93,13 +97,13 @@ class BoardSource {
     request.set_verdicts(true);
     request.set_sample_size(kSampleSize);
     next_call_at_ = run_.environment.steady() + kPollInterval;
-    SWARM_ASSIGN_OR_RETURN(answer_,
-                           run_.client.Begin(kGetTaskSummary, Payload::Of(std::move(request))));
+    SWARM_ASSIGN_OR_RETURN(
+        answer_, run_.client.Begin(swarmd::v1::TaskLists::kGetTaskSummary, std::move(request)));
     return Status::Ok();
   }
 
   Status TakeSummary() {
-    const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
+    const auto reply = std::exchange(answer_, nullptr)->Take();
     // A Docker Engine leads now.
     if (IsLacking(reply.status())) {
       has_summaries_ = false;
@@ -108,8 +112,7 @@ class BoardSource {
     }
     failure_ = reply.status();
     if (!reply.ok()) return failure_;
-    SWARM_ASSIGN_OR_RETURN(const auto summary, reply->As<Summary>());
-    board_.SetSummary(*summary);
+    board_.SetSummary(**reply);
     return Status::Ok();
   }
 
@@ -118,8 +121,8 @@ class BoardSource {
   std::unique_ptr<Feed> feed_;
   bool has_summaries_ = false;
   bool uses_sample_ = false;
-  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // null unless a call is pending
-  Status failure_;                                    // the error of the last call
+  ReplyBox<Summary> answer_;  // null unless a call is pending
+  Status failure_;            // the error of the last call
   SteadyTime next_call_at_ = SteadyTime::min();
 };
 
@@ -138,10 +141,8 @@ class UsagePoller {
       if (now - asked_at_ > kUsageTimeout) Show(nullptr);
       return;
     }
-    const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
-    if (!reply.ok()) return Show(nullptr);
-    const auto usage = reply->As<::swarmd::v1::GetUsageResponse>();
-    Show(usage.ok() ? usage->get() : nullptr);
+    const auto reply = std::exchange(answer_, nullptr)->Take();
+    Show(reply.ok() ? reply->get() : nullptr);
   }
 
  private:
@@ -155,7 +156,7 @@ class UsagePoller {
     all.set_tasks(!source_.uses_sample() || !all.task_ids().empty());
     asked_at_ = now;
     next_call_at_ = now + kPollInterval;
-    const auto begun = run_.client.Begin(kGetUsage, Payload::Of(std::move(all)));
+    const auto begun = run_.client.Begin(swarmd::v1::Usage::kGetUsage, std::move(all));
     if (begun.ok()) answer_ = *begun;
   }
 
@@ -174,64 +175,59 @@ class UsagePoller {
   Invocation& run_;
   Board& board_;
   const BoardSource& source_;
-  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // null unless a call is pending
+  ReplyBox<::swarmd::v1::GetUsageResponse> answer_;  // null unless a call is pending
   SteadyTime asked_at_;
   SteadyTime next_call_at_ = SteadyTime::min();
   bool has_shown_usage_ = false;
 };
 
 // Repeats a call at an interval, without blocking.
-template <class Response>
+template <class Request, class Response>
 class RepeatedCall {
  public:
-  RepeatedCall(Invocation& run, std::string method, Duration interval)
-      : run_(run), method_(std::move(method)), interval_(interval) {}
+  RepeatedCall(Invocation& run, UnaryMethod<Request, Response> method, Duration interval)
+      : run_(run), method_(method), interval_(interval) {}
 
   // Returns the response once it has arrived, else nullopt. The response is empty if the call fails
   // or `request` returns nullopt.
-  std::optional<Response> Poll(Duration max_wait, Function<std::optional<Payload>()> request) {
+  std::optional<Response> Poll(Duration max_wait, Function<std::optional<Request>()> request) {
     if (!answer_ && run_.environment.steady() >= next_call_at_) {
       next_call_at_ = run_.environment.steady() + interval_;
-      std::optional<Payload> payload = request();
-      if (!payload) return Response();
-      const auto begun = run_.client.Begin(method_, *std::move(payload));
+      std::optional<Request> message = request();
+      if (!message) return Response();
+      const auto begun = run_.client.Begin(method_, *std::move(message));
       if (begun.ok()) answer_ = *begun;
     }
     if (!answer_ || !answer_->Wait(max_wait)) return std::nullopt;
-    const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
-    if (!reply.ok()) return Response();
-    const auto response = reply->As<Response>();
-    return response.ok() ? **response : Response();
+    const auto reply = std::exchange(answer_, nullptr)->Take();
+    return reply.ok() ? **reply : Response();
   }
 
  private:
   Invocation& run_;
-  const std::string method_;
+  const UnaryMethod<Request, Response> method_;
   const Duration interval_;
-  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // null unless a call is pending
+  ReplyBox<Response> answer_;  // null unless a call is pending
   SteadyTime next_call_at_ = SteadyTime::min();
 };
 
 // Gives the board the leader's notices about volumes, because missing data makes a service
 // degraded.
-void PollNotices(RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse>& call, Board& board,
-                 Duration max_wait) {
-  const auto notices = call.Poll(max_wait, [&board]() -> std::optional<Payload> {
+void PollNotices(auto& call, Board& board, Duration max_wait) {
+  const auto notices = call.Poll(max_wait, [&board] {
     ::swarmd::v1::ListVolumeNoticesRequest request;
     for (const auto& [id, service] : board.services()) {
       if (MountsLocalVolume(service.spec().task())) request.add_service_ids(id);
     }
     // Skip the call, because a request without service IDs would ask for all services.
-    if (request.service_ids().empty()) return std::nullopt;
-    return Payload::Of(std::move(request));
+    return request.service_ids().empty() ? std::nullopt : std::optional(std::move(request));
   });
   if (notices) board.SetNotices(*notices);
 }
 
-void PollProblems(RepeatedCall<::swarmd::v1::ListProblemsResponse>& call, Board& board,
-                  Duration max_wait) {
-  const auto list = call.Poll(
-      max_wait, [] { return std::optional(Payload::Of(::swarmd::v1::ListProblemsRequest())); });
+void PollProblems(auto& call, Board& board, Duration max_wait) {
+  const auto list =
+      call.Poll(max_wait, [] { return std::optional(::swarmd::v1::ListProblemsRequest()); });
   if (list) board.SetProblems(*list);
 }
 
@@ -244,15 +240,14 @@ Status Top(Invocation& run) {
   SWARM_RETURN_IF_ERROR(source.Begin());
   UsagePoller usage(run, board, source);
   usage.Poll(kUsageTimeout);
-  RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse> notices(
-      run, LocalVolumesMethod("ListVolumeNotices"), kNoticesInterval);
+  RepeatedCall notices(run, swarmd::v1::LocalVolumes::kListVolumeNotices, kNoticesInterval);
   PollNotices(notices, board, kPollInterval);
   const auto screen = run.environment.full_screen ? run.environment.full_screen() : nullptr;
   if (!screen) {
     run.out += board.Listing(run.Width(), run.now);
     return Status::Ok();
   }
-  RepeatedCall<::swarmd::v1::ListProblemsResponse> problems(run, kListProblems, kPollInterval);
+  RepeatedCall problems(run, swarmd::v1::Problems::kListProblems, kPollInterval);
   PollProblems(problems, board, kPollInterval);
   const auto poll_pause = [&] {
     return std::max<Duration>(source.listens() ? kRedrawInterval : kPollInterval,

@@ -9,8 +9,6 @@
 
 namespace swarm::ctl {
 
-inline constexpr char kGetUsage[] = "/swarmd.v1.Usage/GetUsage";
-
 // These return texts such as "12.5%" (100% is one CPU) and "64 MiB", or "-" if unknown. With
 // `partial`, the text begins with ">=", because some tasks are missing from the sum.
 std::string CpuUsageText(const ::swarmd::v1::UsageFigures& usage, bool partial = false);

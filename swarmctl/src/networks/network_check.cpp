@@ -8,6 +8,7 @@
 #include "network_report/report.h"
 #include "output/listing.h"
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -18,8 +19,8 @@ constexpr int kFaultsFound = 1;
 Status Check(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("check"));
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
-  SWARM_ASSIGN_OR_RETURN(
-      auto nodes, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+  SWARM_ASSIGN_OR_RETURN(auto nodes,
+                         run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   SortByName(nodes.mutable_nodes(), [](const pb::Node& n) { return n.description().hostname(); });
   std::vector<const pb::Node*> all;
   for (const pb::Node& node : nodes.nodes()) all.push_back(&node);
@@ -70,8 +71,7 @@ Status Check(Invocation& run) {
 bool HasIngress(Client& client, const pb::ListNodesResponse& all) {
   const auto is_attached = [](const pb::Node& node) { return !node.attachments().empty(); };
   if (std::ranges::any_of(all.nodes(), is_attached)) return true;
-  const auto list =
-      client.Call<pb::ListNetworksResponse>("ListNetworks", pb::ListNetworksRequest());
+  const auto list = client.Call(pb::Control::kListNetworks, pb::ListNetworksRequest());
   return list.ok() && std::ranges::any_of(list->networks(), [](const pb::Network& network) {
            return network.spec().ingress();
          });

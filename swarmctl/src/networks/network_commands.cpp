@@ -11,6 +11,7 @@
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -20,8 +21,7 @@ Status ListNetworks(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   pb::ListNetworksRequest request;
   SWARM_RETURN_IF_ERROR(ReadFilters(run, CommonFilters(request.mutable_filters())));
-  SWARM_ASSIGN_OR_RETURN(auto found,
-                         run.client.Call<pb::ListNetworksResponse>("ListNetworks", request));
+  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call(pb::Control::kListNetworks, request));
   SortByName(found.mutable_networks());
   ShowObjects(run, form, found.networks(), ListTable(),
               {"ID", "Name", "Driver", {"Labels", Column::Use::kField}},
@@ -179,7 +179,7 @@ Status CreateNetwork(Invocation& run) {
   spec->set_internal(run.flags.Bool("internal"));
   spec->set_ipv6_enabled(run.flags.Bool("ipv6"));
   SWARM_ASSIGN_OR_RETURN(const auto response,
-                         run.client.Call<pb::CreateNetworkResponse>("CreateNetwork", request));
+                         run.client.Call(pb::Control::kCreateNetwork, request));
   run.out += response.network().id() + "\n";
   return Status::Ok();
 }
@@ -189,8 +189,7 @@ Status RemoveNetwork(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(const pb::Network network, FindNetwork(run.client, text));
     pb::RemoveNetworkRequest request;
     request.set_network_id(network.id());
-    SWARM_RETURN_IF_ERROR(
-        run.client.Call<pb::RemoveNetworkResponse>("RemoveNetwork", request).status());
+    SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveNetwork, request).status());
     run.out += text + "\n";
     return Status::Ok();
   });

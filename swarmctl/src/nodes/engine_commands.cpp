@@ -8,6 +8,7 @@
 #include "nodes/engine_reasons.h"
 #include "output/listing.h"
 #include "output/table.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -34,7 +35,7 @@ std::string EngineAddressWithScheme(const std::string& address) {
 Result<pb::ListResourcesResponse> Engines(Client& client) {
   pb::ListResourcesRequest request;
   request.mutable_filters()->set_kind(kKind);
-  auto listed = client.Call<pb::ListResourcesResponse>("ListResources", request);
+  auto listed = client.Call(pb::Control::kListResources, request);
   if (!listed.ok()) return listed;
   auto& engines = *listed->mutable_resources();
   std::sort(engines.begin(), engines.end(), [](const pb::Resource& a, const pb::Resource& b) {
@@ -68,15 +69,14 @@ Status Add(Invocation& run) {
   pb::CreateExtensionRequest kind;
   kind.mutable_annotations()->set_name(kKind);
   kind.set_description("Docker Engines that are known by their addresses");
-  const Status known =
-      run.client.Call<pb::CreateExtensionResponse>("CreateExtension", kind).status();
+  const Status known = run.client.Call(pb::Control::kCreateExtension, kind).status();
   if (!known.ok() && known.code() != Code::kAlreadyExists) return known;
   for (const std::string& address : run.arguments) {
     pb::CreateResourceRequest request;
     request.set_kind(kKind);
     request.mutable_annotations()->set_name(EngineAddressWithScheme(address));
     if (!hosts.empty()) (*request.mutable_annotations()->mutable_labels())["hosts"] = hosts;
-    const auto made = run.client.Call<pb::CreateResourceResponse>("CreateResource", request);
+    const auto made = run.client.Call(pb::Control::kCreateResource, request);
     if (made.status().code() == Code::kAlreadyExists) {
       return {Code::kAlreadyExists, "engine " + address + " exists already"};
     }
@@ -146,8 +146,7 @@ Status Update(Invocation& run) {
     if (!hosts.empty() && hosts.find(host) == hosts.npos) {
       for (const char* label : {"host", "host-role", "claim"}) labels.erase(label);
     }
-    SWARM_RETURN_IF_ERROR(
-        run.client.Call<pb::UpdateResourceResponse>("UpdateResource", request).status());
+    SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kUpdateResource, request).status());
     run.out += engine.annotations().name() + "\n";
   }
   return Status::Ok();
@@ -159,8 +158,7 @@ Status Remove(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(const pb::Resource engine, FindEngine(run, address));
     pb::RemoveResourceRequest request;
     request.set_resource_id(engine.id());
-    SWARM_RETURN_IF_ERROR(
-        run.client.Call<pb::RemoveResourceResponse>("RemoveResource", request).status());
+    SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveResource, request).status());
     run.out += engine.annotations().name() + "\n";
   }
   return Status::Ok();

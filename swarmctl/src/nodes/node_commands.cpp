@@ -14,15 +14,18 @@
 #include "constraint/constraint.h"
 #include "manager/label_check.h"
 #include "manager/resolve.h"
+#include "model/options.h"
 #include "monitoring/usage.h"
 #include "nodes/answering_node.h"
 #include "nodes/engine_reasons.h"
 #include "nodes/node_data.h"
+#include "nodes/node_spec.h"
 #include "nodes/node_summary.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
-#include "slots/handover.h"
+#include "swarmd/v1/usage.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/task_table.h"
 #include "wait/drain.h"
 
@@ -49,14 +52,11 @@ UsageByNode UsageOfNodes(Client& client, const std::string& id = "") {
   ::swarmd::v1::GetUsageRequest request;
   request.set_nodes(true);
   if (!id.empty()) request.add_node_ids(id);
-  const auto call = client.Begin(kGetUsage, Payload::Of(std::move(request)));
-  if (!call.ok() || !(*call)->Wait(std::chrono::seconds(2))) return {};
-  const Result<Payload> reply = (*call)->Take();
-  if (!reply.ok()) return {};
+  const auto usage =
+      client.CallWithin(std::chrono::seconds(2), swarmd::v1::Usage::kGetUsage, std::move(request));
+  if (!usage.ok()) return {};
   UsageByNode out;
-  if (const auto usage = reply->As<::swarmd::v1::GetUsageResponse>(); usage.ok()) {
-    for (const auto& row : (*usage)->nodes()) out[row.node_id()] = row;
-  }
+  for (const auto& row : (*usage)->nodes()) out[row.node_id()] = row;
   return out;
 }
 
@@ -80,7 +80,7 @@ Status ListNodes(Invocation& run) {
   keys.push_back(WordFilter("membership", *pb::NodeSpec::Membership_descriptor(),
                             filters->mutable_memberships()));
   SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
-  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call<pb::ListNodesResponse>("ListNodes", request));
+  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call(pb::Control::kListNodes, request));
   SortByName(found.mutable_nodes(), ShownName);
   const bool all_ready = std::all_of(
       found.nodes().begin(), found.nodes().end(),
@@ -168,14 +168,6 @@ Status WithNewestVersion(const std::function<Status()>& change) {
   return status;
 }
 
-Status Write(Invocation& run, const pb::Node& read, const pb::NodeSpec& spec) {
-  pb::UpdateNodeRequest request;
-  request.set_node_id(read.id());
-  *request.mutable_node_version() = read.meta().version();
-  *request.mutable_spec() = spec;
-  return run.client.Call<pb::UpdateNodeResponse>("UpdateNode", request).status();
-}
-
 Status SetAvailability(Invocation& run, pb::NodeSpec::Availability availability,
                        std::string_view already) {
   return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
@@ -186,7 +178,7 @@ Status SetAvailability(Invocation& run, pb::NodeSpec::Availability availability,
       }
       pb::NodeSpec spec = node.spec();
       spec.set_availability(availability);
-      return Write(run, node, spec);
+      return WriteNodeSpec(run.client, node, spec);
     });
   });
 }
@@ -211,10 +203,9 @@ Status DrainNodes(Invocation& run) {
       SWARM_ASSIGN_OR_RETURN(node, FindNode(run.client, text));
       pb::NodeSpec spec = node.spec();
       spec.set_availability(pb::NodeSpec::DRAIN);
-      auto& labels = *spec.mutable_annotations()->mutable_labels();
-      if (forces) labels[slots::kDrainLabel] = slots::kForcedDrain;
+      if (forces) option::kDrain.Set(spec.mutable_annotations()->mutable_labels(), "force");
       if (forces || node.spec().availability() != pb::NodeSpec::DRAIN)
-        return Write(run, node, spec);
+        return WriteNodeSpec(run.client, node, spec);
       if (moves || waits) return Status::Ok();
       return {Code::kFailedPrecondition, "Node " + text + " was already drained"};
     });
@@ -297,7 +288,7 @@ Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
       pb::NodeSpec spec = node.spec();
       spec.set_desired_role(role);
       const std::string warning = RoleWarning(run.client, node, role);
-      SWARM_RETURN_IF_ERROR(Write(run, node, spec));
+      SWARM_RETURN_IF_ERROR(WriteNodeSpec(run.client, node, spec));
       if (!warning.empty()) run.Warn(warning);
       if (node.manager_status().leader()) AwaitOtherLeader(run, node.id());
       return Status::Ok();
@@ -347,7 +338,7 @@ Status UpdateNode(Invocation& run) {
     return {Code::kFailedPrecondition, "No change for node " + text};
   }
   const std::string warning = RoleWarning(run.client, node, spec.desired_role());
-  SWARM_RETURN_IF_ERROR(Write(run, node, spec));
+  SWARM_RETURN_IF_ERROR(WriteNodeSpec(run.client, node, spec));
   if (!warning.empty()) run.Warn(warning);
   LabelCheck(run).Warn("node " + text, spec);
   if (run.flags.Given("availability") && spec.availability() == pb::NodeSpec::DRAIN) {
@@ -366,7 +357,7 @@ Status RemoveNode(Invocation& run) {
     request.set_force(run.flags.Bool("force"));
     // The node has usually gone, so a refresh would only wait for it.
     const std::vector<LocalVolume> data = DataOnNode(run, node, false);
-    const Status status = run.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status();
+    const Status status = run.client.Call(pb::Control::kRemoveNode, request).status();
     if (status.ok()) WarnOfRemovedData(run, data);
     if (status.cause() != Cause::kNodeNotDown) return status;
     return {status.code(),

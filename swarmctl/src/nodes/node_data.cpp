@@ -4,15 +4,16 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <set>
 #include <string>
 
 #include "manager/adapter.h"
 #include "manager/resolve.h"
+#include "model/service.h"
 #include "output/words.h"
 #include "storage/volume_transfers.h"
-#include "volumes/ties.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -39,7 +40,7 @@ bool IsSlotVolumeWithoutData(const LocalVolume& copy) {
   const NodeVolume& volume = copy.volume();
   const bool is_empty =
       volume.probe().state() == swarmd::v1::FolderProbe::FOLDER && !volume.probe().has_files();
-  return volume.has_slot() && (is_empty || volumes::IsScratchTarget(volume.slot().target()));
+  return volume.has_slot() && (is_empty || model::IsScratchTarget(volume.slot().target()));
 }
 
 // Returns whether this copy holds the data of a task that could run on other nodes.
@@ -80,8 +81,8 @@ bool IsOnlyOfUseOnItsNode(const LocalVolume& copy) {
 bool HasDataToLose(const LocalVolume& copy, const std::set<std::string>& written, bool is_up) {
   const NodeVolume& volume = copy.volume();
   if (copy.state() == LocalVolume::SET_ASIDE || IsOnlyOfUseOnItsNode(copy) ||
-      !volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
-      (volume.has_slot() && volumes::IsScratchTarget(volume.slot().target())))
+      !model::IsOnLocalDisk(volume.driver(), volume.options()) ||
+      (volume.has_slot() && model::IsScratchTarget(volume.slot().target())))
     return false;
   // The tasks of a node that is down may have written since its last report.
   const swarmd::v1::FolderProbe& probe = volume.probe();
@@ -93,15 +94,12 @@ bool HasDataToLose(const LocalVolume& copy, const std::set<std::string>& written
 }
 
 Result<std::set<std::string>> WritableBindSources(Client& client) {
-  SWARM_ASSIGN_OR_RETURN(const auto found, client.Call<pb::ListServicesResponse>(
-                                               "ListServices", pb::ListServicesRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         client.Call(pb::Control::kListServices, pb::ListServicesRequest()));
   std::set<std::string> sources;
   for (const pb::Service& service : found.services()) {
-    for (const pb::Mount& mount : service.spec().task().container().mounts()) {
-      if (mount.type() != pb::Mount::BIND || mount.readonly()) continue;
-      std::string path = std::filesystem::path(mount.source()).lexically_normal();
-      if (path.size() > 1 && path.ends_with('/')) path.pop_back();
-      sources.insert(std::move(path));
+    for (const model::Mount& mount : model::Of(service).Mounts()) {
+      if (mount.Is(model::Mount::Kind::kFolder) && mount.writable()) sources.insert(mount.source());
     }
   }
   return sources;
@@ -144,7 +142,7 @@ Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std:
 std::string NodeForHint(Client& client, const pb::Node& node) {
   pb::ListNodesRequest request;
   request.mutable_filters()->add_names(node.description().hostname());
-  const auto found = client.Call<pb::ListNodesResponse>("ListNodes", request);
+  const auto found = client.Call(pb::Control::kListNodes, request);
   return found.ok() && found->nodes_size() == 1 ? Escaped(node.description().hostname())
                                                 : node.id();
 }
@@ -209,17 +207,16 @@ std::vector<LocalVolume> DataOnNode(Invocation& run, const pb::Node& node, bool 
 std::vector<LocalVolume> DataOnThisNode(Invocation& run) {
   // An engine that hangs must not keep its node from leaving.
   constexpr Duration kListTimeout = std::chrono::seconds(5);
-  const auto answer = run.client.Begin("/swarmd.v1.OwnVolumes/ListOwnVolumes",
-                                       Payload::Of(swarmd::v1::ListOwnVolumesRequest()));
-  Result<Payload> reply = Status(Code::kUnavailable, "the node does not answer");
+  const auto answer = run.client.Begin(swarmd::v1::OwnVolumes::kListOwnVolumes, {});
+  ReplyOf<swarmd::v1::NodeVolumeResponse> reply =
+      Status(Code::kUnavailable, "the node does not answer");
   if (answer.ok() && (*answer)->Wait(kListTimeout)) reply = (*answer)->Take();
-  swarmd::v1::NodeVolumeResponse response;
   if (!reply.ok() && !IsLacking(reply.status())) {
     run.Warn("this machine keeps its volumes, but cannot list them: " + reply.status().message());
   }
   std::vector<LocalVolume> copies;
-  if (!reply.ok() || !response.ParseFromString(reply->Bytes())) return copies;
-  for (const NodeVolume& volume : response.volumes()) {
+  if (!reply.ok()) return copies;
+  for (const NodeVolume& volume : (*reply)->volumes()) {
     *copies.emplace_back().mutable_volume() = volume;
   }
   return copies;

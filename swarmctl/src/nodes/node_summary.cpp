@@ -4,8 +4,8 @@
 #include <map>
 #include <set>
 
-#include "conditions/labels.h"
-#include "constraint/availability.h"
+#include "conditions/faults.h"
+#include "conditions/node_report.h"
 #include "output/table.h"
 #include "output/words.h"
 #include "peers/peers.h"
@@ -43,7 +43,9 @@ void PrintDisk(const ::swarmd::v1::DiskSpace& disk, Table& table) {
              std::to_string(disk.inodes()));
 }
 
-void PrintEngine(const pb::EngineDescription& engine, Table& table) {
+void PrintEngine(pb::NodeDescription node, Table& table) {
+  conditions::Clear(conditions::NodeFact::kPlugins, &node);  // it has a line of its own
+  const pb::EngineDescription& engine = node.engine();
   std::map<std::string, std::set<std::string>> plugins;
   for (const auto& plugin : engine.plugins()) plugins[plugin.type()].insert(plugin.name());
   if (!plugins.empty()) table.Line("Plugins:\t");
@@ -53,8 +55,7 @@ void PrintEngine(const pb::EngineDescription& engine, Table& table) {
   if (!engine.engine_version().empty()) {
     table.Line("Engine Version\t: " + engine.engine_version());
   }
-  auto labels = engine.labels();
-  labels.erase(plugin_list::kLabel);  // it has a line of its own
+  const auto& labels = engine.labels();
   if (!labels.empty()) table.Line("Engine Labels\t: " + PairText(labels, " "));
 }
 
@@ -80,7 +81,6 @@ std::string SwarmdVersionOf(const pb::Node& node) {
 }
 
 std::vector<std::string> ErrorsOf(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage) {
-  constexpr std::string_view kPrefix = constraint::kUnavailablePrefix;
   std::vector<std::string> out;
   conditions::Messages held = conditions::Of(node);
   for (const auto& [name, message] : usage.conditions()) held.emplace(name, message);
@@ -88,10 +88,9 @@ std::vector<std::string> ErrorsOf(const pb::Node& node, const ::swarmd::v1::Node
   for (const auto& [name, message] : held) out.push_back(Join({name, message}, ": "));
   // What a node that is down has reported last may not hold any more.
   if (node.status().state() != pb::NodeStatus::READY) return out;
-  for (const auto& [label, reason] : node.description().engine().labels()) {
-    if (!label.starts_with(kPrefix)) continue;
-    out.push_back("executor " + label.substr(kPrefix.size()) + " is unavailable: " + reason);
-  }
+  for (const auto& [executor, reason] :
+       conditions::FaultsOf(node.description(), conditions::FaultKind::kOutage))
+    out.push_back(Join({"executor ", executor, " is unavailable: ", reason}, ""));
   std::ranges::sort(out);
   return out;
 }
@@ -111,7 +110,7 @@ std::string NodeSummary(const pb::Node& node, const ::swarmd::v1::NodeUsage& usa
   }
   if (description.has_resources()) PrintResources(description.resources(), table);
   if (usage.has_disk()) PrintDisk(usage.disk(), table);
-  if (description.has_engine()) PrintEngine(description.engine(), table);
+  if (description.has_engine()) PrintEngine(description, table);
   if (const std::string version = SwarmdVersionOf(node); !version.empty()) {
     table.Line("Swarmd Version\t: " + version);
   }

@@ -19,9 +19,11 @@
 #include "nodes/answering_node.h"
 #include "nodes/engine_reasons.h"
 #include "nodes/node_data.h"
+#include "nodes/node_spec.h"
 #include "nodes/node_summary.h"
 #include "output/words.h"
 #include "storage/volume_transfers.h"
+#include "swarmkit/v1/control.calls.h"
 #include "wait/drain.h"
 #include "wait/pacer.h"
 
@@ -86,14 +88,6 @@ class Retirement {
     }
   }
 
-  Status WriteSpec(const pb::NodeSpec& spec) {
-    pb::UpdateNodeRequest request;
-    request.set_node_id(node_.id());
-    *request.mutable_node_version() = node_.meta().version();
-    *request.mutable_spec() = spec;
-    return run_.client.Call<pb::UpdateNodeResponse>("UpdateNode", request).status();
-  }
-
   // Checks that the node can be retired, without changing anything.
   Status Check() {
     SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(run_.client));
@@ -129,8 +123,8 @@ class Retirement {
   // but only after this command has drained the node.
   Status CheckManagers() {
     if (!node_.has_manager_status()) return {};
-    SWARM_ASSIGN_OR_RETURN(const auto all, run_.client.Call<pb::ListNodesResponse>(
-                                               "ListNodes", pb::ListNodesRequest()));
+    SWARM_ASSIGN_OR_RETURN(const auto all,
+                           run_.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
     std::vector<std::string> unreachable;
     for (const pb::Node& other : all.nodes()) {
       if (!other.has_manager_status() || other.id() == node_.id()) continue;
@@ -310,7 +304,7 @@ class Retirement {
       if (node_.spec().availability() == pb::NodeSpec::DRAIN) return true;
       pb::NodeSpec spec = node_.spec();
       spec.set_availability(pb::NodeSpec::DRAIN);
-      SWARM_RETURN_IF_ERROR(WriteSpec(spec));
+      SWARM_RETURN_IF_ERROR(WriteNodeSpec(run_.client, node_, spec));
       return true;
     }));
     WarnOfDowntime(run_, node_);
@@ -326,7 +320,7 @@ class Retirement {
       if (node_.spec().desired_role() == pb::WORKER) return false;
       pb::NodeSpec spec = node_.spec();
       spec.set_desired_role(pb::WORKER);
-      SWARM_RETURN_IF_ERROR(WriteSpec(spec));
+      SWARM_RETURN_IF_ERROR(WriteNodeSpec(run_.client, node_, spec));
       return false;
     }));
     if (was_manager) Say("Demoted node " + name_);
@@ -338,8 +332,7 @@ class Retirement {
     request.set_node_id(node_.id());
     request.set_force(force);
     const Status status = PollUntil("it is not removed yet", [&]() -> Result<bool> {
-      SWARM_RETURN_IF_ERROR(
-          run_.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status());
+      SWARM_RETURN_IF_ERROR(run_.client.Call(pb::Control::kRemoveNode, request).status());
       return true;
     });
     // NotFound is fine: an earlier call whose response was lost may have removed the node.

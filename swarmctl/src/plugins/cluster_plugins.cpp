@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/plugin_faults.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "nodes/node_summary.h"
 #include "plugin_list/plugin_list.h"
 
@@ -125,12 +125,9 @@ void PrintPluginsAsJson(Invocation& run, const pb::ListNodesResponse& found) {
 // includes plugins that are stopped or left out.
 void WarnOfFaults(Invocation& run, const pb::Node& node) {
   if (node.status().state() != pb::NodeStatus::READY) return;  // its labels are out of date
-  const std::string prefix =
-      std::string(conditions::kLoggedPrefix).append(base::kFailedPluginModule);
-  const auto& labels = node.description().engine().labels();
-  for (const auto& [label, text] :
-       std::map<std::string, std::string>(labels.begin(), labels.end())) {
-    if (label.starts_with(prefix))
+  for (const auto& [source, text] :
+       conditions::FaultsOf(node.description(), conditions::FaultKind::kLogged)) {
+    if (source.starts_with(base::kFailedPluginModule))
       run.Warn(OneLine("node " + plugin_list::NameOf(node) + ": " + text));
   }
 }

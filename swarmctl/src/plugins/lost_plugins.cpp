@@ -7,6 +7,7 @@
 #include <vector>
 #include "output/words.h"
 #include "plugin_list/plugin_list.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -38,7 +39,7 @@ void WarnOfLostPlugins(Invocation& run) {
   // Limit the wait, because a manager without an agent never reports its plugins.
   const SteadyTime end = run.environment.steady() + std::chrono::seconds(10);
   do {
-    const auto found = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+    const auto found = run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
     const auto lacking = found.ok() ? PluginsThatLeaderLacks(*found) : std::nullopt;
     if (!lacking) continue;
     if (lacking->empty()) return;

@@ -7,7 +7,8 @@
 #include "manager/adapter.h"
 #include "output/listing.h"
 #include "plugins/cluster_plugins.h"
-#include "swarmd/v1/plugins.pb.h"
+#include "swarmd/v1/plugins.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -61,16 +62,15 @@ Status ListPlugins(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   const auto show_cluster = [&run, form](const char* before) -> Status {
-    SWARM_ASSIGN_OR_RETURN(
-        auto nodes, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+    SWARM_ASSIGN_OR_RETURN(auto nodes,
+                           run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
     run.out += before;
     ShowClusterPlugins(run, form, std::move(nodes));
     return Status::Ok();
   };
   if (run.flags.Bool("cluster")) return show_cluster("");
 
-  auto programs = run.client.CallService<api::ListPluginsResponse>("/swarmd.v1.Plugins/ListPlugins",
-                                                                   api::ListPluginsRequest());
+  auto programs = run.client.Call(api::Plugins::kListPlugins, api::ListPluginsRequest());
   if (IsLacking(programs.status())) programs = NoExternalPluginsError();
   if (!programs.ok()) {
     if (form != Form::kText || programs.status().code() != Code::kFailedPrecondition) {

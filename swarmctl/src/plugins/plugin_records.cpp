@@ -5,8 +5,9 @@
 #include <vector>
 #include "cli/registration.h"
 #include "output/listing.h"
-#include "sdk/v1/commands.pb.h"
+#include "sdk/v1/commands.calls.h"
 #include "sdk/v1/options.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -25,8 +26,7 @@ Result<pb::ListResourcesResponse> ReadPluginRecords(Invocation& run, const std::
                   "records of the kind " + kind + " belong to swarmd itself");
   pb::ListResourcesRequest request;
   request.mutable_filters()->set_kind(kind);
-  SWARM_ASSIGN_OR_RETURN(auto found,
-                         run.client.Call<pb::ListResourcesResponse>("ListResources", request));
+  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call(pb::Control::kListResources, request));
   pb::ListResourcesResponse out;
   for (pb::Resource& record : *found.mutable_resources()) {
     if (!IsBuiltInRecordKind(record.kind())) *out.add_resources() = std::move(record);
@@ -42,9 +42,8 @@ Result<pb::ListResourcesResponse> ReadPluginRecords(Invocation& run, const std::
 class RecordOwners {
  public:
   Status Read(Invocation& run) {
-    SWARM_ASSIGN_OR_RETURN(const auto described,
-                           run.client.CallService<sdk::ListCommandsResponse>(
-                               "/swarm.sdk.Commands/ListCommands", sdk::ListCommandsRequest()));
+    SWARM_ASSIGN_OR_RETURN(const auto described, run.client.Call(sdk::Commands::kListCommands,
+                                                                 sdk::ListCommandsRequest()));
     for (const std::string& bytes : described.files()) {
       google::protobuf::FileDescriptorProto file;
       if (!file.ParseFromString(bytes)) continue;
@@ -87,8 +86,7 @@ Status ListPluginRecords(Invocation& run) {
 Status RemoveRecord(Invocation& run, const pb::Resource& record) {
   pb::RemoveResourceRequest request;
   request.set_resource_id(record.id());
-  SWARM_RETURN_IF_ERROR(
-      run.client.Call<pb::RemoveResourceResponse>("RemoveResource", request).status());
+  SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveResource, request).status());
   run.out += OneLine(record.annotations().name()) + "\n";
   return {};
 }

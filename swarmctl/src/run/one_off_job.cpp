@@ -3,39 +3,35 @@
 #include <absl/strings/str_replace.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <random>
-#include <string_view>
 #include <tuple>
 #include <utility>
 
 #include "base/encoding.h"
-#include "jobs/one_off.h"
+#include "conditions/node_report.h"
+#include "kit/caller.h"
 #include "manager/adapter.h"
 #include "manager/resolve.h"
-#include "project/labels.h"
-#include "service_data/labels.h"
+#include "model/service.h"
 #include "stacks/cluster_state.h"
 #include "stacks/obstacles.h"
 #include "template/expand.h"
-#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
 
 // These labels say who owns a task and what it may do. Any other label could make a proxy or
 // automation act on the job.
-constexpr auto kInheritedLabels = std::to_array<std::string_view>(
-    {"com.docker.stack.namespace", "com.docker.swarm.constraints", "com.docker.swarm.whitelists",
-     "swarm.devices", "swarm.docker-socket", "swarm.executor", "swarm.gpus", "swarm.network-mode",
-     "swarm.privileged"});
+bool IsInheritedByOneOff(const std::string& label) {
+  if (const option::Declaration* own = option::Find(label)) return own->inherited;
+  return label == access::kStackLabel || label == "com.docker.swarm.constraints" ||
+         label == "com.docker.swarm.whitelists";
+}
 
-void KeepInheritedLabels(google::protobuf::Map<std::string, std::string>* labels) {
-  for (auto label = labels->begin(); label != labels->end();) {
-    label = std::ranges::count(kInheritedLabels, label->first) > 0 ? std::next(label)
-                                                                   : labels->erase(label);
-  }
+void KeepInheritedLabels(option::Labels* labels) {
+  for (auto label = labels->begin(); label != labels->end();)
+    label = IsInheritedByOneOff(label->first) ? std::next(label) : labels->erase(label);
 }
 
 // Returns a name such as "web-run-4f1c0a". It truncates `service`, because the job's name may have
@@ -52,8 +48,8 @@ Status ListCopiesOf(Client& client, const pb::Service& service, Replica* replica
     const NodeVolume& volume = copy.volume();
     // The leader knows nothing of a service that is not deployed, so check its mounts here.
     const bool mounts_by_name =
-        service.id().empty() && std::ranges::count(service.spec().task().container().mounts(),
-                                                   volume.name(), &pb::Mount::source) > 0;
+        service.id().empty() &&
+        std::ranges::contains(model::Of(service).Mounts(), volume.name(), &model::Mount::source);
     const bool uses = mounts_by_name ||
                       std::ranges::count(copy.services(), service.spec().annotations().name()) > 0;
     if (!uses || copy.state() == LocalVolume::SET_ASIDE) continue;
@@ -65,7 +61,7 @@ Status ListCopiesOf(Client& client, const pb::Service& service, Replica* replica
     if (volume.kind() == NodeVolume::FOLDER && !ties_to_node) continue;
     if (volume.has_slot()) {
       replica->unshared_paths.insert(volume.slot().target());
-    } else if (volumes::IsOnLocalDisk(volume.driver(), volume.options())) {
+    } else if (model::IsOnLocalDisk(volume.driver(), volume.options())) {
       replica->copies.push_back(copy);
     }
   }
@@ -93,9 +89,9 @@ std::pair<Holder, std::uint64_t> HolderOf(const LocalVolume& copy, const pb::Ser
 Result<std::vector<pb::Task>> TasksToRunBeside(Client& client, const pb::Service& service) {
   pb::ListTasksRequest::Filters filters;
   if (service.id().empty()) {
-    SWARM_ASSIGN_OR_RETURN(const auto stack, ServicesOf(client, StackOf(service)));
+    SWARM_ASSIGN_OR_RETURN(const auto stack, ServicesOf(client, model::StackOf(service)));
     for (const pb::Service& other : stack.services()) {
-      if (project::HasNodeLabel(other.spec()) && other.spec().replicated().replicas() == 1)
+      if (model::Of(other).Has(option::kProjectNode) && other.spec().replicated().replicas() == 1)
         filters.add_service_ids(other.id());
     }
   } else {
@@ -108,7 +104,7 @@ Result<std::vector<pb::Task>> TasksToRunBeside(Client& client, const pb::Service
 bool CanRunOneOff(const pb::ServiceSpec& spec, const pb::Node& node) {
   services::ClusterFacts facts;
   facts.nodes = {node};
-  return node.description().engine().labels().contains(jobs::kRunsLabel) &&
+  return conditions::Has(node.description(), conditions::Ability::kRunsOneOffJobs) &&
          !FindObstacle(spec, facts);
 }
 
@@ -116,12 +112,12 @@ bool CanRunOneOff(const pb::ServiceSpec& spec, const pb::Node& node) {
 // but may exist only where the service runs. A service with the label swarm.project-node prefers
 // the node of its Compose project, if that node can run the job.
 Result<std::optional<pb::Node>> NodeOfService(Client& client, const pb::Service& service) {
-  const auto& mounts = service.spec().task().container().mounts();
-  const auto is_of_node = [](const pb::Mount& mount) {
-    return mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::VOLUME;
-  };
-  const bool follows_mounts = !service.id().empty() && std::ranges::any_of(mounts, is_of_node);
-  if (!follows_mounts && !project::HasNodeLabel(service.spec())) return std::optional<pb::Node>();
+  using Kind = model::Mount::Kind;
+  const model::Service wanted = model::Of(service);
+  const bool follows_mounts =
+      !service.id().empty() && (wanted.HasMount(Kind::kFolder) || wanted.HasMount(Kind::kVolume) ||
+                                wanted.HasMount(Kind::kAnonymous));
+  if (!follows_mounts && !wanted.Has(option::kProjectNode)) return std::optional<pb::Node>();
   SWARM_ASSIGN_OR_RETURN(auto tasks, TasksToRunBeside(client, service));
   std::ranges::sort(tasks, {}, [](const pb::Task& task) {
     return std::pair(task.status().state() != pb::RUNNING, -task.meta().created_at().seconds());
@@ -139,9 +135,7 @@ Result<std::optional<pb::Node>> NodeOfService(Client& client, const pb::Service&
     if (unusable.empty()) unusable = node->description().hostname();
   }
   // With a bind mount, refuse other nodes: their folder of the same name has other data.
-  if (unusable.empty() || std::ranges::count(mounts, pb::Mount::BIND, &pb::Mount::type) == 0) {
-    return std::optional<pb::Node>();
-  }
+  if (unusable.empty() || !wanted.HasMount(Kind::kFolder)) return std::optional<pb::Node>();
   return Status(Code::kFailedPrecondition,
                 "service " + service.spec().annotations().name() + " mounts folders of node " +
                     unusable + ", which does not accept tasks\nhint: see `swarmctl node ls`");
@@ -210,7 +204,7 @@ Status CheckNodeHasVolume(const Replica& replica, const std::string& name) {
 Result<Replica> ChooseReplica(Client& client, const pb::Service& service) {
   Replica replica;
   replica.slot = HolderOf({}, service).second;
-  if (!service_data::IsDisposable(service.spec())) {
+  if (!model::Of(service).IsDisposable()) {
     SWARM_RETURN_IF_ERROR(ListCopiesOf(client, service, &replica));
   }
   if (replica.copies.empty()) {
@@ -238,10 +232,10 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
   auto& labels = *job.mutable_annotations()->mutable_labels();
   labels = original.annotations().labels();
   KeepInheritedLabels(&labels);
-  labels[jobs::kRunOfLabel] = original.annotations().name();
+  option::kRunOf.Set(&labels, original.annotations().name());
   // With the policy "disposable", the leader does not record the volumes as the job's data. A
   // constraint, added below, places the job on the node that has the data.
-  labels[std::string(service_data::kPolicyLabel)] = std::string(service_data::kDisposable);
+  option::kVolumes.Set(&labels, "disposable");
   job.mutable_replicated_job()->set_max_concurrent(1);
   job.mutable_replicated_job()->set_total_completions(1);
   job.mutable_endpoint()->set_mode(pb::EndpointSpec::DNSRR);
@@ -258,7 +252,7 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
     task.mutable_resources()->mutable_reservations()->clear_memory_bytes();
   }
   pb::Placement& placement = *task.mutable_placement();
-  placement.add_constraints(std::string("engine.labels.") + jobs::kRunsLabel + "==true");
+  placement.add_constraints(conditions::ConstraintFor(conditions::Ability::kRunsOneOffJobs));
   if (replica.node) placement.add_constraints("node.id==" + replica.node->id());
   // Services of old clients have their networks in the deprecated field.
 #pragma GCC diagnostic push
@@ -277,7 +271,7 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
   container.mutable_healthcheck()->Clear();
   container.mutable_healthcheck()->add_test("NONE");
   SWARM_RETURN_IF_ERROR(ExpandAsReplica(service, replica, &container));
-  for (const pb::Mount& mount : container.mounts()) {
+  for (const model::Mount& mount : model::MountsOf(container)) {
     SWARM_RETURN_IF_ERROR(CheckNodeHasVolume(replica, mount.source()));
   }
   return job;

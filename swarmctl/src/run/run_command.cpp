@@ -14,6 +14,7 @@
 #include "run/service_to_run.h"
 #include "services/admission_warnings.h"
 #include "streams/exec_command.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/task_reason.h"
 
 namespace swarm::ctl {
@@ -62,7 +63,7 @@ Result<pb::Service> CreateOneOffJob(Invocation& run, const StreamRequest::Exec& 
     run.Warn("the command does not see the service's data in " + path +
              ", because that volume has no name");
   }
-  const auto created = run.client.Call<pb::CreateServiceResponse>("CreateService", request);
+  const auto created = run.client.Call(pb::Control::kCreateService, request);
   SWARM_RETURN_IF_ERROR(created.status());
   ShowAdmissionWarnings(run, *created);
   return created->service();
@@ -157,7 +158,7 @@ class OneOffRun {
     pb::RemoveServiceRequest request;
     request.set_service_id(job_.id());
     if (!std::exchange(removed_, true))
-      (void)run_.client.Call<pb::RemoveServiceResponse>("RemoveService", request);
+      (void)run_.client.Call(pb::Control::kRemoveService, request);
   }
 
   Invocation& run_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "registry/pinning.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -27,16 +28,16 @@ Status LookForObject(Client& client, const std::string& kind, const std::string&
   if (kind == "network") {
     pb::GetNetworkRequest request;
     request.set_network_id(id);
-    return client.Call<pb::GetNetworkResponse>("GetNetwork", request).status();
+    return client.Call(pb::Control::kGetNetwork, request).status();
   }
   if (kind == "secret") {
     pb::GetSecretRequest request;
     request.set_secret_id(id);
-    return client.Call<pb::GetSecretResponse>("GetSecret", request).status();
+    return client.Call(pb::Control::kGetSecret, request).status();
   }
   pb::GetConfigRequest request;
   request.set_config_id(id);
-  return client.Call<pb::GetConfigResponse>("GetConfig", request).status();
+  return client.Call(pb::Control::kGetConfig, request).status();
 }
 
 }  // namespace

@@ -28,6 +28,8 @@
 #include "services/service_table.h"
 #include "stacks/short_names.h"
 #include "storage/volume_notices.h"
+#include "swarmd/v1/releases.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/logs.h"
 #include "tasks/service_reports.h"
 #include "tasks/task_table.h"
@@ -44,8 +46,7 @@ Status ListServices(Invocation& run) {
   auto keys = CommonFilters(request.mutable_filters());
   keys.push_back(TextFilter("runtime", request.mutable_filters()->mutable_runtimes()));
   SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
-  SWARM_ASSIGN_OR_RETURN(auto found,
-                         run.client.Call<pb::ListServicesResponse>("ListServices", request));
+  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call(pb::Control::kListServices, request));
   return ShowServices(run, form, std::move(found));
 }
 
@@ -55,7 +56,7 @@ pb::Service WithNetworkNames(Invocation& run, pb::Service service) {
   for (auto& use : *service.mutable_spec()->mutable_task()->mutable_networks()) {
     pb::GetNetworkRequest request;
     request.set_network_id(use.target());
-    const auto found = run.client.Call<pb::GetNetworkResponse>("GetNetwork", request);
+    const auto found = run.client.Call(pb::Control::kGetNetwork, request);
     if (found.ok()) use.set_target(found->network().spec().annotations().name());
   }
   return service;
@@ -205,7 +206,7 @@ Result<pb::CreateServiceResponse> CreateNamed(Invocation& run, pb::CreateService
   const std::string name = NameFor(request.spec().task().container().image());
   if (!named) annotations->set_name(name);
   for (int number = 2;; ++number) {
-    auto response = run.client.Call<pb::CreateServiceResponse>("CreateService", request);
+    auto response = run.client.Call(pb::Control::kCreateService, request);
     if (response.ok()) ShowAdmissionWarnings(run, *response);
     const bool taken = response.status().code() == Code::kAlreadyExists;
     if (named || !taken || number > kMostNames) return response;
@@ -244,7 +245,7 @@ Status UndoLastUpdate(Invocation& run, const pb::Service& service) {
   pb::UpdateServiceRequest request = UpdateOf(service);
   request.set_rollback(pb::UpdateServiceRequest::PREVIOUS);
   SWARM_ASSIGN_OR_RETURN(const auto response,
-                         run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+                         run.client.Call(pb::Control::kUpdateService, request));
   ShowAdmissionWarnings(run, response);
   if (LastUpdateWasRestart(service)) {
     run.Warn(
@@ -284,7 +285,7 @@ Status UpdateService(Invocation& run) {
                       : "no changes detected"};
   }
   SWARM_ASSIGN_OR_RETURN(const auto response,
-                         run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+                         run.client.Call(pb::Control::kUpdateService, request));
   ShowAdmissionWarnings(run, response);
   return Written(run, response.service(), Aim::kSpec, &service);
 }
@@ -312,7 +313,7 @@ Status UpdateAll(Invocation& run, const std::vector<pb::UpdateServiceRequest>& r
   std::vector<pb::Service> written;
   for (const pb::UpdateServiceRequest& request : requests) {
     SWARM_ASSIGN_OR_RETURN(const auto response,
-                           run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+                           run.client.Call(pb::Control::kUpdateService, request));
     ShowAdmissionWarnings(run, response);
     written.push_back(response.service());
     run.out += response.service().id() + "\n";
@@ -354,8 +355,7 @@ Status Rollback(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
   swarmd::v1::GetRollbackTargetRequest question;
   question.set_service_id(service.id());
-  const auto target = run.client.CallService<swarmd::v1::GetRollbackTargetResponse>(
-      ReleasesMethod("GetRollbackTarget"), question);
+  const auto target = run.client.Call(swarmd::v1::Releases::kGetRollbackTarget, question);
   SWARM_RETURN_IF_ERROR(target.status());
   if (!target->known() || (!target->has_spec() && !service.has_previous_spec())) {
     return UndoLastUpdate(run, service);
@@ -373,7 +373,7 @@ Status Rollback(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(*request.mutable_spec(),
                          EarlierSpec(run, logins, target->spec(), &service));
   SWARM_ASSIGN_OR_RETURN(const auto response,
-                         run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
+                         run.client.Call(pb::Control::kUpdateService, request));
   ShowAdmissionWarnings(run, response);
   return Written(run, response.service(), Aim::kSpec, &service);
 }
@@ -385,8 +385,7 @@ Status RemoveNamedServices(Invocation& run) {
         SWARM_ASSIGN_OR_RETURN(pb::Service service, FindService(run.client, text));
         pb::RemoveServiceRequest request;
         request.set_service_id(service.id());
-        SWARM_RETURN_IF_ERROR(
-            run.client.Call<pb::RemoveServiceResponse>("RemoveService", request).status());
+        SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveService, request).status());
         run.out += text + "\n";
         removed.push_back(std::move(service));
         return Status::Ok();

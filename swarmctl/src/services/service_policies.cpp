@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cli/errors.h"
+#include "model/service.h"
 #include "output/words.h"
 #include "services/service_flags.h"
 
@@ -114,8 +115,7 @@ Status ApplyPolicies(ServiceVerb verb, const Flags& flags, pb::ServiceSpec* spec
     if (!spec->has_rollback()) spec->mutable_rollback()->set_parallelism(1);
     SWARM_RETURN_IF_ERROR(ApplyUpdate(flags, "rollback-", false, spec->mutable_rollback()));
   }
-  return ApplyRestart(verb, flags, spec->has_replicated_job() || spec->has_global_job(),
-                      spec->mutable_task());
+  return ApplyRestart(verb, flags, model::Of(*spec).IsJob(), spec->mutable_task());
 }
 
 }  // namespace swarm::ctl

@@ -5,8 +5,9 @@
 #include "cli/errors.h"
 #include "compose/long_form.h"
 #include "convert/ports.h"
+#include "model/options.h"
 #include "output/words.h"
-#include "privileges/labels.h"
+#include "privileges/publish_addresses.h"
 #include "services/service_flags.h"
 
 namespace swarm::ctl {
@@ -52,17 +53,16 @@ Status Unpublish(const std::string& text, pb::EndpointSpec* endpoint) {
 // Adds ports, and updates the label with their addresses. The service's existing ports keep their
 // addresses.
 Status AddPublished(const std::vector<privileges::AddressedPort>& added, pb::ServiceSpec* spec) {
-  const std::string name(privileges::kPublishAddressLabel);
-  auto& labels = *spec->mutable_annotations()->mutable_labels();
-  const std::string value = labels.contains(name) ? labels.at(name) : "";
+  option::Labels* labels = spec->mutable_annotations()->mutable_labels();
+  const std::string_view value = option::kPublishAddress.In(spec->annotations()).value_or("");
   SWARM_ASSIGN_OR_RETURN(auto all, privileges::ResolveAddresses(value, spec->endpoint().ports()));
   all.insert(all.end(), added.begin(), added.end());
   for (const auto& one : added) *spec->mutable_endpoint()->add_ports() = one.port;
   // If the label is a single address, it also applies to new ports that name no address.
-  const bool is_list = value.find('=') != std::string::npos;
-  if (!is_list && privileges::FormatAddresses(added).empty()) return Status::Ok();
-  labels[name] = privileges::FormatAddresses(all);
-  if (labels[name].empty()) labels.erase(name);
+  if (!value.contains('=') && privileges::FormatAddresses(added).empty()) return Status::Ok();
+  option::kPublishAddress.Erase(labels);
+  if (const std::string text = privileges::FormatAddresses(all); !text.empty())
+    option::kPublishAddress.Set(labels, text);
   return Status::Ok();
 }
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "gotext/gotext.h"
-#include "jobs/completion.h"
+#include "model/service.h"
 #include "output/table.h"
 #include "output/words.h"
 
@@ -155,11 +155,11 @@ std::string CountsText(const pb::Service& service, const task_counts::Counts& co
   if (spec.has_replicated()) {
     const std::string of_all = "/" + std::to_string(spec.replicated().replicas());
     std::string running = std::to_string(counts.running) + of_all;
-    if (counts.completed == 0 || !jobs::MayComplete(spec.annotations())) return running;
+    if (counts.completed == 0 || !model::Of(spec).restart().may_complete) return running;
     return (counts.running > 0 ? running + ", " : "") + std::to_string(counts.completed) + of_all +
            " completed";
   }
-  if (!spec.has_replicated_job() && !spec.has_global_job()) return "";
+  if (!model::Of(spec).IsJob()) return "";
   return std::to_string(counts.completed) + "/" + std::to_string(counts.wanted) + " completed";
 }
 
@@ -193,7 +193,7 @@ std::string ServiceSummary(const pb::Service& service, const ServiceReport& repo
     time.set_seconds(report.next_run->time_since_epoch() / std::chrono::seconds(1));
     table.Line("Next Run\t: " + AbsoluteTime(time) + ", " + NextRunText(report, now));
   }
-  if (spec.has_replicated_job() || spec.has_global_job()) PrintJob(service, now, table);
+  if (model::Of(spec).IsJob()) PrintJob(service, now, table);
   if (service.has_update_status()) PrintUpdate(service.update_status(), now, table);
   PrintTemplate(service, table);
   return table.Text();

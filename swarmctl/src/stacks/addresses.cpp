@@ -5,11 +5,12 @@
 #include <vector>
 
 #include "domains/label.h"
+#include "model/service.h"
 #include "output/listing.h"
 #include "output/words.h"
-#include "privileges/labels.h"
 #include "privileges/publish_addresses.h"
 #include "stacks/cluster_state.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -18,7 +19,7 @@ namespace {
 std::string HostOfLeader(Client& client) {
   pb::ListNodesRequest request;
   request.mutable_filters()->add_roles(pb::MANAGER);
-  const auto found = client.Call<pb::ListNodesResponse>("ListNodes", request);
+  const auto found = client.Call(pb::Control::kListNodes, request);
   if (!found.ok()) return "";
   for (const pb::Node& node : found->nodes()) {
     const std::string& address = node.manager_status().addr();
@@ -56,26 +57,22 @@ std::string PortList(std::vector<std::string> ports) {
 // Returns the addresses to which a label restricts the service's ports in mode host, such as
 // "127.0.0.1", or "127.0.0.1:8080, 10.0.0.1:53" if the ports differ. Returns "" without that label.
 std::string PublishAddressesOf(const pb::ServiceSpec& spec) {
-  const std::string key(privileges::kPublishAddressLabel);
+  const std::string* value = model::Of(spec).TextOf(option::kPublishAddress);
+  if (value == nullptr) return "";
   const auto bracketed = [](const std::string& address) {
     return !address.contains(':') ? address : "[" + address + "]";
   };
-  for (const auto* labels : {&spec.annotations().labels(), &spec.task().container().labels()}) {
-    if (!labels->contains(key)) continue;
-    const std::string& value = labels->at(key);
-    if (!value.contains('=')) return bracketed(value);
-    const auto ports = privileges::ResolveAddresses(value, spec.endpoint().ports());
-    if (!ports.ok()) return "";
-    std::vector<std::string> out;
-    for (auto [port, addresses] : *ports) {
-      if (port.publish_mode() != pb::PortConfig::HOST || port.published_port() == 0) continue;
-      if (addresses.empty()) addresses.emplace_back("0.0.0.0");
-      for (const std::string& address : addresses)
-        out.push_back(absl::StrCat(bracketed(address), ":", port.published_port()));
-    }
-    return Join(out, ", ");
+  if (!value->contains('=')) return bracketed(*value);
+  const auto ports = privileges::ResolveAddresses(*value, spec.endpoint().ports());
+  if (!ports.ok()) return "";
+  std::vector<std::string> out;
+  for (auto [port, addresses] : *ports) {
+    if (port.publish_mode() != pb::PortConfig::HOST || port.published_port() == 0) continue;
+    if (addresses.empty()) addresses.emplace_back("0.0.0.0");
+    for (const std::string& address : addresses)
+      out.push_back(absl::StrCat(bracketed(address), ":", port.published_port()));
   }
-  return "";
+  return Join(out, ", ");
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "manager/payloads.h"
 #include "output/words.h"
 #include "stacks/shipping.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -26,7 +27,7 @@ class ObjectWriter {
   Status CreateNetwork(const NetworkStep& step) {
     pb::CreateNetworkRequest request;
     *request.mutable_spec() = step.spec;
-    const auto made = run_.client.Call<pb::CreateNetworkResponse>("CreateNetwork", request);
+    const auto made = run_.client.Call(pb::Control::kCreateNetwork, request);
     if (!made.ok()) return Located(made.status(), step.where);
     const std::string& name = step.spec.annotations().name();
     ids_[PlaceholderId("network", name)] = made->network().id();

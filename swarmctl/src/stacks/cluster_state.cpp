@@ -4,14 +4,14 @@
 #include <map>
 #include <utility>
 
-#include "jobs/completion.h"
-#include "kit/caller.h"
 #include "manager/adapter.h"
 #include "manager/cluster_facts.h"
 #include "manager/payloads.h"
+#include "model/service.h"
 #include "network_report/encryption.h"
 #include "service/payload_version.h"
-#include "slots/standbys.h"
+#include "swarmd/v1/deployments.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "validation/writes.h"
 #include "wait/observer.h"
 
@@ -28,13 +28,12 @@ Result<bool> HasContent(Client& client, const pb::Secret& stored, const std::str
   update.mutable_secret_version()->set_index(kImpossibleVersion);
   *update.mutable_spec() = stored.spec();
   update.mutable_spec()->set_data(data);
-  const auto validated =
-      client.CallService<validation::Response>(validation::kValidateDeployment, request);
+  const auto validated = client.Call(swarmd::v1::Deployments::kValidateDeployment, request);
   Status answer = validated.status();
   if (IsLacking(answer)) {
     // A Docker Engine has no validation RPC, so send the update itself. It compares the
     // content before it checks the version.
-    answer = client.Call<pb::UpdateSecretResponse>("UpdateSecret", update).status();
+    answer = client.Call(pb::Control::kUpdateSecret, update).status();
   } else if (answer.ok() && !validated->refusals().empty()) {
     answer = validation::StatusOf(validated->refusals(0));
   }
@@ -64,7 +63,7 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
     wanted.mutable_annotations()->set_name(name);
     // Without the stack label, WritesToDeploy would rank the plain name above the stack's own
     // versions.
-    (*wanted.mutable_annotations()->mutable_labels())[access::kStackLabel] = stack.name;
+    model::SetStack(stack.name, wanted.mutable_annotations()->mutable_labels());
     wanted.set_data(declared.at(name)->data);
     for (const auto& write : services::WritesToDeploy(versions, wanted, WallTime())) {
       if (write.existing == nullptr) break;
@@ -83,8 +82,9 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
                          ClusterState* state) {
   std::vector<std::string> ids;
   for (const pb::Service& service : state->services.services()) {
-    const bool ends = IsJob(service.spec()) || jobs::MayComplete(service.spec().annotations()) ||
-                      (revives && slots::LimitsRestarts(service.spec().task()));
+    const model::Restart restart = model::Of(service).restart();
+    const bool ends =
+        model::Of(service).IsJob() || restart.may_complete || (revives && restart.limited());
     if (ends && IsServiceOf(stack, service)) ids.push_back(service.id());
   }
   SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(client, ids));
@@ -92,8 +92,8 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
     const pb::ServiceSpec& spec = seen.service.spec();
     // Any time will do here, because `given_up` and `completed` do not depend on the current time.
     const task_counts::Verdict verdict = rollout::VerdictOn(seen, WallTime());
-    if (verdict.given_up && (IsJob(spec) || revives)) state->given_up.insert(id);
-    if (spec.has_replicated() && jobs::MayComplete(spec.annotations()) &&
+    if (verdict.given_up && (model::Of(spec).IsJob() || revives)) state->given_up.insert(id);
+    if (spec.has_replicated() && model::Of(spec).restart().may_complete &&
         verdict.counts.completed > 0)
       state->completed.insert(id);
   }
@@ -113,8 +113,7 @@ bool HasUnencryptedIngress(Client& client, const convert::Stack& stack, const Cl
         return HasEncryptedOption(spec) || encrypted.contains(spec.annotations().name());
       }))
     return false;
-  const auto found =
-      client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
+  const auto found = client.Call(pb::Control::kListClusters, pb::ListClustersRequest());
   return !found.ok() || found->clusters().empty() ||
          network_report::EncryptionSetting(found->clusters(0).spec()) != true;
 }
@@ -125,8 +124,8 @@ Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stac
   const bool deploys = !stack.services.empty();
   ClusterState out;
   SWARM_ASSIGN_OR_RETURN(out.services, AllServices(client));
-  SWARM_ASSIGN_OR_RETURN(out.networks, client.Call<pb::ListNetworksResponse>(
-                                           "ListNetworks", pb::ListNetworksRequest()));
+  SWARM_ASSIGN_OR_RETURN(out.networks,
+                         client.Call(pb::Control::kListNetworks, pb::ListNetworksRequest()));
   // Earlier deployments may have stored project files as secrets.
   if (deploys) {
     SWARM_ASSIGN_OR_RETURN(out.secrets, Secrets::List(client));
@@ -142,14 +141,14 @@ Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stac
 }
 
 Result<pb::ListServicesResponse> AllServices(Client& client) {
-  return client.Call<pb::ListServicesResponse>("ListServices", pb::ListServicesRequest());
+  return client.Call(pb::Control::kListServices, pb::ListServicesRequest());
 }
 
 Result<pb::ListServicesResponse> ServicesOf(Client& client, const std::string& stack) {
   SWARM_RETURN_IF_ERROR(CheckNotBlank("the stack's name", stack));
   pb::ListServicesRequest request;
-  (*request.mutable_filters()->mutable_labels())[convert::kNamespace] = stack;
-  return client.Call<pb::ListServicesResponse>("ListServices", request);
+  model::SetStack(stack, request.mutable_filters()->mutable_labels());
+  return client.Call(pb::Control::kListServices, request);
 }
 
 }  // namespace swarm::ctl

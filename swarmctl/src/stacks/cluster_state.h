@@ -8,7 +8,6 @@
 
 #include "access/checks.h"
 #include "convert/stack.h"
-#include "jobs/one_off.h"
 #include "manager/client.h"
 #include "rollout/objects.h"
 #include "service/placement.h"
@@ -56,6 +55,5 @@ using rollout::IsUnanswered;
 using rollout::IsVersionConflict;
 using rollout::NameOf;
 using rollout::OwnerText;
-using rollout::StackOf;
 
 }  // namespace swarm::ctl

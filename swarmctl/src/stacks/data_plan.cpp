@@ -4,10 +4,12 @@
 #include <map>
 
 #include "image/calls.h"
+#include "model/service.h"
 #include "output/words.h"
 #include "registry/reference.h"
 #include "storage/local_volumes.h"
 #include "storage/volume_notices.h"
+#include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -29,7 +31,7 @@ bool NamesImage(const std::string& written, const swarmd::v1::Image& image) {
 void AddImageVolumes(Invocation& run, const Plan& plan, DataPlanRequest* request) {
   const auto may_have_data = [](const ServiceStep& step) {
     const pb::ContainerSpec& container = step.spec.task().container();
-    return !container.mounts().empty() ||
+    return model::Of(step.spec).HasMounts() ||
            (step.stored != nullptr &&
             step.stored->spec().task().container().image() != container.image());
   };
@@ -61,7 +63,7 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
     if (plan->prune) request.add_removed(NameOf(*orphan));
   }
   AddImageVolumes(run, *plan, &request);
-  const auto answer = run.client.CallService<DataPlan>(LocalVolumesMethod("GetDataPlan"), request);
+  const auto answer = run.client.Call(swarmd::v1::LocalVolumes::kGetDataPlan, request);
   if (IsUnanswered(answer.status())) return answer.status();
   if (!answer.ok()) {
     // Continue without the plan: the leader still checks each write, and the nodes check each start

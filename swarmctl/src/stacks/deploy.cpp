@@ -12,8 +12,8 @@
 #include "image/calls.h"
 #include "kit/caller.h"
 #include "manager/label_check.h"
+#include "model/service.h"
 #include "output/words.h"
-#include "reasons/readiness.h"
 #include "rollout/equivalence.h"
 #include "rollout/history.h"
 #include "rollout/rollback.h"
@@ -30,8 +30,7 @@
 #include "stacks/release.h"
 #include "stacks/rollback.h"
 #include "stacks/validate.h"
-#include "swarmd/v1/grants.pb.h"
-#include "volumes/labels.h"
+#include "swarmd/v1/grants.calls.h"
 #include "wait/failure_cause.h"
 #include "wait/wait.h"
 
@@ -52,8 +51,7 @@ Result<bool> WantsToWait(Invocation& run) {
 // continues, because the leader still checks every write.
 Status CheckGrantCovers(Invocation& run, const std::string& stack) {
   if (run.flags.String("credentials").empty()) return Status::Ok();
-  const auto own = run.client.CallService<swarmd::v1::GetGrantResponse>(
-      "/swarmd.v1.Grants/GetGrant", swarmd::v1::GetGrantRequest());
+  const auto own = run.client.Call(swarmd::v1::Grants::kGetGrant, swarmd::v1::GetGrantRequest());
   if (!own.ok()) return Status::Ok();
   const auto& patterns = own->grant().stacks();
   const auto covers = [&stack](const std::string& pattern) {
@@ -82,9 +80,8 @@ Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
 // stop a task that was never healthy.
 void LabelComposeServices(convert::Stack* stack) {
   for (auto& [key, service] : stack->services) {
-    if (service.has_deploy || IsJob(service.spec)) continue;
-    (*service.spec.mutable_annotations()->mutable_labels())[reasons::kMayStartUnhealthyLabel] =
-        "true";
+    if (service.has_deploy || model::Of(service.spec).IsJob()) continue;
+    option::kMayStartUnhealthy.Set(service.spec.mutable_annotations()->mutable_labels(), "true");
   }
 }
 
@@ -94,27 +91,27 @@ void LabelComposeServices(convert::Stack* stack) {
 void KeepNearLabels(const pb::ListServicesResponse& stored, convert::Stack* stack) {
   std::map<std::string, std::set<std::string>> users;  // the names of services, by volume
   for (const auto& [key, service] : stack->services) {
-    for (const pb::Mount& mount : service.spec.task().container().mounts()) {
-      if (mount.type() == pb::Mount::VOLUME && !mount.source().empty())
+    for (const model::Mount& mount : model::Of(service.spec).Mounts()) {
+      if (mount.Is(model::Mount::Kind::kVolume))
         users[mount.source()].insert(service.spec.annotations().name());
     }
   }
   for (auto& [key, service] : stack->services) {
     const std::string& name = service.spec.annotations().name();
     const auto old = std::ranges::find(stored.services(), name, &NameOf<pb::Service>);
-    if (old == stored.services().end()) continue;
-    const auto& labels = old->spec().annotations().labels();
-    const auto label = labels.find(std::string(volumes::kNearLabel));
+    // A label that the file sets is not overwritten.
+    if (old == stored.services().end() || model::Of(service.spec).Has(option::kVolumesNear))
+      continue;
+    const std::string* near = model::Of(*old).TextOf(option::kVolumesNear);
     const auto is_shared = [&name](const auto& volume) {
       return volume.second.size() > 1 && volume.second.contains(name);
     };
     const auto is_of_others = [&](const std::string& volume) {
       return users.contains(volume) && !users.at(volume).contains(name);
     };
-    // A label that the file sets is not overwritten.
-    if (label != labels.end() && std::ranges::any_of(users, is_shared) &&
-        std::ranges::all_of(Split(label->second, ','), is_of_others))
-      service.spec.mutable_annotations()->mutable_labels()->insert(*label);
+    if (near != nullptr && std::ranges::any_of(users, is_shared) &&
+        std::ranges::all_of(Split(*near, ','), is_of_others))
+      option::kVolumesNear.Set(service.spec.mutable_annotations()->mutable_labels(), *near);
   }
 }
 

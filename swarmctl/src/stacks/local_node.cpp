@@ -11,7 +11,7 @@
 #include "manager/adapter.h"
 #include "peers/peers.h"
 #include "stacks/cluster_state.h"
-#include "swarmd/v1/membership.pb.h"
+#include "swarmd/v1/membership.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -54,8 +54,8 @@ bool ProcessSees(const std::string& process, std::filesystem::path path) {
 
 // Returns the ID of the node that answers, or "" if it cannot be told.
 Result<std::string> ConnectedNodeId(Client& client) {
-  const auto member = client.CallService<swarmd::v1::MembershipResponse>(
-      "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
+  const auto member =
+      client.Call(swarmd::v1::Membership::kGetMembership, swarmd::v1::GetMembershipRequest());
   if (IsUnanswered(member.status())) return member.status();
   if (!IsLacking(member.status())) return member.ok() ? member->node_id() : std::string();
   // A Docker Engine does not tell its ID, but only managers have a control socket.

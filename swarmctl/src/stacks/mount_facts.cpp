@@ -5,13 +5,13 @@
 #include <tuple>
 #include <utility>
 
-#include "compose/paths.h"
 #include "constraint/constraint.h"
 #include "manager/adapter.h"
-#include "project/labels.h"
+#include "model/service.h"
 #include "stacks/cluster_state.h"
 #include "stacks/mount_locations.h"
 #include "storage/local_volumes.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -62,8 +62,7 @@ void DropLocationsOnRemovedNodes(MountFacts* facts) {
           std::ranges::any_of(facts->volumes, is_there))
         continue;
       pb::ServiceSpec& spec = *service.mutable_spec();
-      spec.mutable_annotations()->mutable_labels()->erase(std::string(project::kMountLabelPrefix) +
-                                                          path);
+      option::kProjectPath.Erase(spec.mutable_annotations()->mutable_labels(), path);
       auto& mounts = *spec.mutable_task()->mutable_container()->mutable_mounts();
       mounts.erase(std::ranges::remove(mounts, location.source, &pb::Mount::source).begin(),
                    mounts.end());
@@ -104,15 +103,10 @@ std::string MountFacts::Hostname(const std::string& node_id) const {
   return node == nodes.end() ? node_id : node->second.description().hostname();
 }
 
-const pb::Mount* MountFacts::StoredMount(const pb::ServiceSpec& spec,
-                                         const std::string& target) const {
+std::optional<model::Mount> MountFacts::StoredMount(const pb::ServiceSpec& spec,
+                                                    const std::string& target) const {
   const auto stored = services.find(spec.annotations().name());
-  if (stored == services.end()) return nullptr;
-  const std::string wanted = compose::CleanPath(target);
-  for (const pb::Mount& mount : stored->second.spec().task().container().mounts()) {
-    if (compose::CleanPath(mount.target()) == wanted) return &mount;
-  }
-  return nullptr;
+  return stored == services.end() ? std::nullopt : model::Of(stored->second).MountAt(target);
 }
 
 Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) {
@@ -122,8 +116,8 @@ Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) 
   const auto binds = [](const auto& service) { return !service.second.binds.empty(); };
   if (std::ranges::none_of(stack.services, binds)) return out;
   SWARM_ASSIGN_OR_RETURN(out.here, FindLocalNode(run));
-  SWARM_ASSIGN_OR_RETURN(
-      auto nodes, run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+  SWARM_ASSIGN_OR_RETURN(auto nodes,
+                         run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   for (pb::Node& node : *nodes.mutable_nodes()) out.nodes[node.id()].Swap(&node);
   SWARM_ASSIGN_OR_RETURN(auto all, AllServices(run.client));
   for (pb::Service& service : *all.mutable_services()) out.services[NameOf(service)].Swap(&service);
@@ -138,7 +132,7 @@ Result<std::set<std::string>> LastNodesOf(Client& client, const pb::Service& ser
   std::ranges::sort(tasks, std::greater(), &CreationOfTask);
   std::set<std::uint64_t> slots;
   std::set<std::string> out;
-  const bool global = service.spec().has_global() || service.spec().has_global_job();
+  const bool global = model::Of(service).IsGlobal();
   for (const pb::Task& task : tasks) {
     if (HasUsedItsMounts(task) && (global || slots.insert(task.slot()).second)) {
       out.insert(task.node_id());

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "cli/command.h"
 #include "convert/stack.h"
+#include "model/mount.h"
 #include "stacks/local_node.h"
 #include "swarmd/v1/local_volumes.pb.h"
 
@@ -25,8 +27,9 @@ struct MountFacts {
 
   bool has_data_rules() const { return data_rules.ok(); }
   std::string Hostname(const std::string& node_id) const;
-  // Returns the mount at `target` of the stored service with the name of `spec`, or null.
-  const pb::Mount* StoredMount(const pb::ServiceSpec& spec, const std::string& target) const;
+  // Returns the mount at `target` of the stored service with the name of `spec`.
+  std::optional<model::Mount> StoredMount(const pb::ServiceSpec& spec,
+                                          const std::string& target) const;
 };
 
 // Fails if the manager does not answer, because a guess could move a service away from its data.

@@ -9,8 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "compose/paths.h"
-#include "project/labels.h"
+#include "model/service.h"
 #include "service/payload_version.h"
 #include "stacks/cluster_state.h"
 
@@ -29,7 +28,7 @@ constexpr std::array<std::pair<LocationKind, std::string_view>, 4> kLocationWord
 // Returns the suffix that a path has in every copy of the project: "/data" for "./data" and
 // "../data".
 std::string TailOfPath(const std::string& path) {
-  const std::string tail = compose::CleanPath("/" + path.substr(path.starts_with('~') ? 1 : 0));
+  const std::string tail = model::CleanPath(path.substr(path.starts_with('~') ? 1 : 0));
   return tail == "/" ? "" : tail;
 }
 
@@ -48,8 +47,7 @@ std::string PathOfFolder(const swarmd::v1::LocalVolume& folder, const convert::S
         (!facts.services.contains(name) &&
          std::ranges::count(folder.claims(), name, &swarmd::v1::LocalVolume::Claim::service) > 0);
     for (const convert::Bind& bind : service.binds) {
-      const pb::Mount& mount = service.spec.task().container().mounts(bind.mount);
-      if (compose::CleanPath(mount.source()) == source) return bind.path;
+      if (model::Of(service.spec).Mounts()[bind.mount].source() == source) return bind.path;
       const std::string tail = TailOfPath(bind.path);
       if (claimed && source.ends_with(tail) && tail.size() > TailOfPath(best).size()) {
         best = bind.path;
@@ -72,22 +70,18 @@ void AddLocation(const std::string& path, const MountLocation& location,
 
 MountLocations LabelledLocations(const pb::ServiceSpec& spec) {
   MountLocations out;
-  for (const auto& [key, value] : spec.annotations().labels()) {
-    if (!key.starts_with(project::kMountLabelPrefix)) continue;
-    const std::string path = key.substr(project::kMountLabelPrefix.size());
+  const model::Service service = model::Of(spec);
+  for (const auto& [path, value] : service.MembersOf(option::kProjectPath)) {
     for (const auto& [kind, word] : kLocationWords) {
       if (value == word) out[path].kind = kind;
     }
-    const std::size_t colon = value.find(":/");
-    if (colon == std::string::npos) continue;
+    const auto place = model::ParseProjectPath(value);
+    if (!place) continue;
     // Trust the label only if a mount confirms it: anybody who may write labels could name a
     // folder, but only mounts pass admission.
-    const std::string source = value.substr(colon + 1);
-    const auto binds = [&source](const pb::Mount& mount) {
-      return mount.type() == pb::Mount::BIND && mount.source() == source;
-    };
-    if (std::ranges::any_of(spec.task().container().mounts(), binds)) {
-      out[path] = {LocationKind::kBind, value.substr(0, colon), source};
+    for (const model::Mount& mount : service.Mounts()) {
+      if (mount.Is(model::Mount::Kind::kFolder) && mount.source() == place->path)
+        out[path] = {LocationKind::kBind, place->node_id, mount.spec().source()};
     }
   }
   return out;
@@ -95,13 +89,12 @@ MountLocations LabelledLocations(const pb::ServiceSpec& spec) {
 
 void LabelLocation(const std::string& path, const MountLocation& location, pb::ServiceSpec* spec) {
   std::string value =
-      location.node_id.empty() ? "" : project::MountLabelValue(location.node_id, location.source);
+      location.node_id.empty() ? "" : model::ProjectPathValue(location.node_id, location.source);
   for (const auto& [kind, word] : kLocationWords) {
     if (location.kind == kind) value = word;
   }
   if (value.empty()) return;
-  auto& labels = *spec->mutable_annotations()->mutable_labels();
-  labels[std::string(project::kMountLabelPrefix) + path] = value;
+  option::kProjectPath.Set(spec->mutable_annotations()->mutable_labels(), value, path);
 }
 
 std::string NameForPath(const std::string& stack, const std::string& path) {
@@ -118,28 +111,28 @@ std::string NameForPath(const std::string& stack, const std::string& path) {
                       services::NameOfVersion("", path).substr(1, 8));
 }
 
-const pb::Mount* UnlabelledBind(const MountFacts& facts, const pb::ServiceSpec& spec,
-                                const convert::Bind& bind) {
+std::optional<model::Mount> UnlabelledBind(const MountFacts& facts, const pb::ServiceSpec& spec,
+                                           const convert::Bind& bind) {
   const auto service = facts.services.find(spec.annotations().name());
-  if (bind.path.empty() || service == facts.services.end()) return nullptr;
+  if (bind.path.empty() || service == facts.services.end()) return std::nullopt;
   const MountLocations labelled = LabelledLocations(service->second.spec());
   const std::string tail = TailOfPath(bind.path);
-  const auto fits = [&](const pb::Mount& stored) {
-    const auto names_it = [&](const auto& one) { return one.second.source == stored.source(); };
-    return stored.type() == pb::Mount::BIND &&
-           compose::CleanPath(stored.source()).ends_with(tail) &&
+  const auto fits = [&](const model::Mount& stored) {
+    const auto names_it = [&](const auto& one) {
+      return one.second.source == stored.spec().source();
+    };
+    return stored.Is(model::Mount::Kind::kFolder) && stored.source().ends_with(tail) &&
            std::ranges::none_of(labelled, names_it);
   };
-  const auto& mounts = spec.task().container().mounts();
-  const pb::Mount* found = facts.StoredMount(spec, mounts[bind.mount].target());
-  if (found != nullptr) return fits(*found) ? found : nullptr;
-  if (tail.empty() || labelled.contains(bind.path)) return nullptr;
+  const model::Service wanted = model::Of(spec);
+  auto found = facts.StoredMount(spec, wanted.Mounts()[bind.mount].target());
+  if (found) return fits(*found) ? found : std::nullopt;
+  if (tail.empty() || labelled.contains(bind.path)) return std::nullopt;
   // The file may have changed the target, so match by source. Prefer the shortest source: "./data"
   // is /srv/data rather than /srv/db/data.
-  for (const pb::Mount& stored : service->second.spec().task().container().mounts()) {
-    if (!fits(stored) || std::ranges::count(mounts, stored.target(), &pb::Mount::target) > 0)
-      continue;
-    if (found == nullptr || stored.source().size() < found->source().size()) found = &stored;
+  for (const model::Mount& stored : model::Of(service->second).Mounts()) {
+    if (!fits(stored) || wanted.MountAt(stored.target())) continue;
+    if (!found || stored.source().size() < found->source().size()) found = stored;
   }
   return found;
 }
@@ -148,19 +141,19 @@ MountLocation StoredLocation(const MountFacts& facts, const pb::ServiceSpec& spe
                              const convert::Bind& bind) {
   const std::string& name = spec.annotations().name();
   if (!facts.services.contains(name)) return {};
-  const pb::Mount* mount = UnlabelledBind(facts, spec, bind);
-  if (mount == nullptr) return LabelledLocations(facts.services.at(name).spec())[bind.path];
+  const auto mount = UnlabelledBind(facts, spec, bind);
+  if (!mount) return LabelledLocations(facts.services.at(name).spec())[bind.path];
   const auto nodes = facts.last_nodes.find(name);
-  const bool known = nodes != facts.last_nodes.end() && nodes->second.size() == 1 &&
-                     !spec.has_global() && !spec.has_global_job();
-  return {LocationKind::kBind, known ? *nodes->second.begin() : "", mount->source()};
+  const bool known =
+      nodes != facts.last_nodes.end() && nodes->second.size() == 1 && !model::Of(spec).IsGlobal();
+  return {LocationKind::kBind, known ? *nodes->second.begin() : "", mount->spec().source()};
 }
 
 std::multimap<std::string, MountLocation> EarlierLocations(const convert::Stack& stack,
                                                            const MountFacts& facts) {
   std::multimap<std::string, MountLocation> out;
   for (const auto& [name, service] : facts.services) {
-    if (StackOf(service) != stack.name) continue;
+    if (model::StackOf(service) != stack.name) continue;
     for (const auto& [path, location] : LabelledLocations(service.spec())) {
       AddLocation(path, location, &out);
     }

@@ -4,9 +4,11 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "convert/stack.h"
+#include "model/mount.h"
 #include "stacks/mount_facts.h"
 
 namespace swarm::ctl {
@@ -40,9 +42,9 @@ void LabelLocation(const std::string& path, const MountLocation& location, pb::S
 std::string NameForPath(const std::string& stack, const std::string& path);
 
 // Returns the stored mount for `bind` if it has no location label, because it was deployed with
-// Docker's client or by an earlier swarmctl. Otherwise it returns null.
-const pb::Mount* UnlabelledBind(const MountFacts& facts, const pb::ServiceSpec& spec,
-                                const convert::Bind& bind);
+// Docker's client or by an earlier swarmctl.
+std::optional<model::Mount> UnlabelledBind(const MountFacts& facts, const pb::ServiceSpec& spec,
+                                           const convert::Bind& bind);
 
 // Returns the location of one mount of a service, judging only by that service's stored version.
 MountLocation StoredLocation(const MountFacts& facts, const pb::ServiceSpec& spec,

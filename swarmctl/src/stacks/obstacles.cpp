@@ -9,11 +9,12 @@
 #include <set>
 #include <utility>
 
-#include "constraint/availability.h"
+#include "conditions/faults.h"
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
 #include "constraint/platforms.h"
+#include "model/service.h"
 #include "output/words.h"
 #include "privileges/labels.h"
 #include "privileges/publish_addresses.h"
@@ -38,7 +39,7 @@ struct ServiceOnNode {
   bool UsesOci() const {
     return (executor.name().empty() ? engine().engine_version() : executor.name()) == "oci";
   }
-  bool IsGlobal() const { return spec.has_global() || spec.has_global_job(); }
+  bool IsGlobal() const { return model::Of(spec).IsGlobal(); }
   std::string DriverOf(const pb::NetworkAttachmentConfig& use) const {
     const auto found = cluster.network_drivers.find(use.target());
     return found == cluster.network_drivers.end() ? "" : found->second;
@@ -124,9 +125,8 @@ Finding TryDrivers(const ServiceOnNode& candidate) {
   for (const auto& use : candidate.spec.task().networks()) {
     need("networks", "Network", candidate.DriverOf(use));
   }
-  for (const pb::Mount& mount : candidate.container().mounts()) {
-    const std::string& driver = mount.volume_options().driver_config().name();
-    if (mount.type() == pb::Mount::VOLUME && driver != "local") need("volumes", "Volume", driver);
+  for (const model::Mount& mount : model::Of(candidate.spec).Mounts()) {
+    need("volumes", "Volume", std::string(mount.driver()));
   }
   // Check the log driver only if the engine lists its log drivers, which old engines do not.
   const std::string& log = candidate.spec.task().log_driver().name();
@@ -141,8 +141,7 @@ Finding TryOciPrivileges(const ServiceOnNode& candidate) {
   const auto asked = privileges::ReadLabels(candidate.spec);
   if (!candidate.UsesOci() || !asked.ok()) return {};
   if (asked->gpus) return UnsupportedByOci("gpus", "NVIDIA's GPUs");
-  const auto& selinux = candidate.container().privileges().selinux_context();
-  if (!absl::StrCat(selinux.user(), selinux.role(), selinux.type(), selinux.level()).empty()) {
+  if (supervisor::HasSelinuxLabel(candidate.container())) {
     return UnsupportedByOci("security_opt", "SELinux labels");
   }
   return {};
@@ -158,11 +157,12 @@ Finding TryPermissions(const ServiceOnNode& candidate) {
 
 Finding TryOciMounts(const ServiceOnNode& candidate) {
   if (!candidate.UsesOci()) return {};
-  for (const pb::Mount& mount : candidate.container().mounts()) {
-    if (mount.type() == pb::Mount::NPIPE) return UnsupportedByOci("volumes", "named pipes");
-    if (mount.type() != pb::Mount::VOLUME) continue;
+  using Kind = model::Mount::Kind;
+  for (const model::Mount& mount : model::Of(candidate.spec).Mounts()) {
+    if (mount.Is(Kind::kOther)) return UnsupportedByOci("volumes", "named pipes");
+    if (!mount.Is(Kind::kVolume) && !mount.Is(Kind::kAnonymous)) continue;
     supervisor::PlanMount unused;
-    const Status valid = supervisor::SetUpVolumeDriver(volumes::VolumeOf(mount), &unused);
+    const Status valid = supervisor::SetUpVolumeDriver(volumes::VolumeOf(mount.spec()), &unused);
     if (!valid.ok())
       return UnsupportedByOci(
           "volumes", "the driver_opts of volume " + mount.source() + ": " + valid.message());
@@ -284,7 +284,7 @@ std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
   for (const pb::Node& node : cluster.nodes) {
     const ServiceOnNode candidate{spec, cluster, node, executor};
     // An executor that has never answered has not reported its features yet.
-    if (!node.has_description() || constraint::HasOutage(node.description())) {
+    if (!node.has_description() || conditions::HasOutage(node.description())) {
       all_known = false;
       continue;
     }

@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "manager/payloads.h"
+#include "model/options.h"
+#include "model/stack.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "stacks/plan.h"
@@ -50,7 +52,7 @@ class PayloadPlanner {
       if (by_name_.contains(file.name)) kept_.insert(by_name_.at(file.name));
       return;
     }
-    const std::string where = file.labels.contains(kProjectFileLabel)
+    const std::string where = option::kProjectFile.TextIn(file.labels) != nullptr
                                   ? absl::StrCat(file.place, ": ", key)
                                   : absl::StrCat(file.place, ": ", Kind::kWord, "s.", key);
     std::vector<Object> versions;
@@ -77,10 +79,10 @@ class PayloadPlanner {
     for (const auto& [name, versions] : versions_) {
       for (const Object* version : versions) {
         // A copied project file is also obsolete once the project no longer has the file.
-        const bool shipped = version->spec().annotations().labels().contains(kProjectFileLabel);
+        const bool shipped = IsProjectFile(version->spec().annotations());
         if (!shipped && !declared_.contains(name)) continue;
         const bool kept = kept_.contains(version) || used.contains(version->id());
-        if (!kept && StackOf(*version) == stack_) out.push_back(version);
+        if (!kept && model::StackOf(*version) == stack_) out.push_back(version);
       }
     }
     return out;
@@ -159,7 +161,7 @@ class PayloadPlanner {
       return;
     }
     bool ours = false;
-    for (const Object& version : versions) ours = ours || StackOf(version) == stack_;
+    for (const Object& version : versions) ours = ours || model::StackOf(version) == stack_;
     if (!ours && by_name_.contains(file.name)) {
       Refuse(where, file.name,
              absl::StrCat("exists with other content and belongs to ",
@@ -179,7 +181,7 @@ class PayloadPlanner {
   // Returns whether the labels differ. Warns of other differences, because only labels can be
   // updated.
   bool NeedsLabels(const std::string& where, const Object& stored, Spec wanted) {
-    if (StackOf(stored) != stack_) {
+    if (model::StackOf(stored) != stack_) {
       Warn(where, NameOf(stored),
            absl::StrCat("belongs to ", OwnerText(stored),
                         ", and is used as it is; mark it with `external: true`"));

@@ -9,9 +9,8 @@
 #include "cli/flags.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
-#include "jobs/scheduled.h"
+#include "model/service.h"
 #include "output/words.h"
-#include "reasons/readiness.h"
 #include "registry/reference.h"
 #include "rollout/plan_text.h"
 #include "rollout/tags.h"
@@ -28,11 +27,11 @@ namespace {
 // Keep this text equal to the start of the warning in services::PlacementWarnings.
 constexpr const char* kRunsNowhere = "no node can run it yet; ";
 
-// Returns whether only kMayStartUnhealthyLabel changes, as when an earlier swarmctl deployed the
+// Returns whether only option::kMayStartUnhealthy changes, as when an earlier swarmctl deployed the
 // same file. Such a step is skipped, and the label is added with the service's next real change.
 bool OnlyAddsStartLabel(const ServiceStep& step) {
   return step.changes.size() == 1 &&
-         step.changes[0].field.ends_with(reasons::kMayStartUnhealthyLabel);
+         step.changes[0].field.ends_with(option::kMayStartUnhealthy.key);
 }
 
 // Returns the options with which a node creates the volume, without the per-mount options.
@@ -59,22 +58,18 @@ bool StartsTasks(const ServiceStep& step) {
 // Leaves the number of replicas to the autoscaler if the files give none, and keeps a number that
 // they give at or above the autoscaler's minimum. 0 replicas turn the service off.
 void KeepAutoscaledReplicas(const convert::StackService& service, ServiceStep* step) {
-  const auto limit = [&labels = step->spec.annotations().labels()](const char* name) {
-    const auto label = labels.find(name);
-    return ParseUint(label == labels.end() ? std::string_view() : label->second, 10, 63);
-  };
-  const auto least = limit("swarm.autoscale.min");
-  const auto most = limit("swarm.autoscale.max");
+  const auto least = model::Of(step->spec).Get(option::kAutoscaleMin);
+  const auto most = model::Of(step->spec).Get(option::kAutoscaleMax);
   std::uint64_t replicas = step->spec.replicated().replicas();
-  if (!least.ok() || !most.ok() || replicas == 0) return;
+  if (!least || !most || replicas == 0) return;
   if (step->stored != nullptr && step->stored->spec().has_replicated() &&
       !service.key_places.contains("deploy.replicas") && !service.key_places.contains("scale"))
     replicas = std::min(step->stored->spec().replicated().replicas(), *most);
   step->spec.mutable_replicated()->set_replicas(std::max(replicas, *least));
 }
 
-// The values of convert::kPreStartLabel, a counter that is raised to rerun a service's `pre_start`
-// steps. Keyed by that service's key in the Compose file.
+// The values of option::kPreStart, a counter that is raised to rerun a service's `pre_start` steps.
+// Keyed by that service's key in the Compose file.
 using PreStartRuns = std::map<std::string, std::uint64_t>;
 
 // Returns the stored values of that label. The highest value counts, because a deployment may have
@@ -89,9 +84,8 @@ PreStartRuns StoredPreStartRuns(const convert::Stack& stack, const ClusterState&
   PreStartRuns out;
   for (const pb::Service& service : state.services.services()) {
     const auto owner = owners.find(NameOf(service));
-    const auto& labels = service.spec().task().container().labels();
-    if (owner == owners.end() || !labels.contains(convert::kPreStartLabel)) continue;
-    if (const auto run = ParseUint(labels.at(convert::kPreStartLabel), 10, 63); run.ok())
+    if (owner == owners.end()) continue;
+    if (const auto run = ParseUint(model::Of(service).Value(option::kPreStart), 10, 63); run.ok())
       out[owner->second] = std::max(out[owner->second], *run);
   }
   return out;
@@ -237,7 +231,7 @@ class Planner {
 
   void CompareNetwork(const std::string& where, const pb::Network& stored,
                       const pb::NetworkSpec& wanted) {
-    if (StackOf(stored) != stack_.name) {
+    if (model::StackOf(stored) != stack_.name) {
       return Warn(where, absl::StrCat("network ", NameOf(stored), " belongs to ", OwnerText(stored),
                                       ", and is used as it is; mark it with `external: true`"));
     }
@@ -252,9 +246,9 @@ class Planner {
   void WarnOfVolumes() {
     std::map<std::string, const pb::Mount*> stored;
     for (const pb::Service& service : state_.services.services()) {
-      if (StackOf(service) != stack_.name) continue;
-      for (const pb::Mount& mount : service.spec().task().container().mounts()) {
-        if (mount.type() == pb::Mount::VOLUME) stored.emplace(mount.source(), &mount);
+      if (model::StackOf(service) != stack_.name) continue;
+      for (const model::Mount& mount : model::Of(service).Mounts()) {
+        if (mount.Is(model::Mount::Kind::kVolume)) stored.emplace(mount.source(), &mount.spec());
       }
     }
     for (const auto& [key, volume] : stack_.volumes) {
@@ -288,10 +282,8 @@ class Planner {
       step.where = absl::StrCat(service.place, ": services.", key);
       step.spec = service.spec;
       if (!service.pre_start_of.empty()) {
-        (*step.spec.mutable_task()
-              ->mutable_container()
-              ->mutable_labels())[convert::kPreStartLabel] =
-            std::to_string(pre_start_runs_[service.pre_start_of]);
+        option::kPreStart.Set(step.spec.mutable_task()->mutable_container()->mutable_labels(),
+                              std::to_string(pre_start_runs_[service.pre_start_of]));
       }
       for (const auto& [needed, need] : service.needs) {
         step.needs.push_back(
@@ -348,7 +340,7 @@ class Planner {
     if (service.newest_digest.empty() || step.stored == nullptr) return false;
     const auto running = state_.digests.find(step.stored->id());
     if (running != state_.digests.end()) return running->second != service.newest_digest;
-    if (!IsJob(step.spec))
+    if (!model::Of(step.spec).IsJob())
       Warn("service " + step.name(),
            "the cluster does not know which image it runs, so it may not be the newest; "
            "`swarmctl service restart " +
@@ -362,7 +354,7 @@ class Planner {
   void WarnOfImage(const ServiceStep& step) {
     const bool has_migration = std::ranges::any_of(step.needs, [&](const ServiceStep::Need& need) {
       const pb::ServiceSpec& job = plan_.services[need.step].spec;
-      return need.waits && jobs::RunsOnce(job) && rollout::HaveSameTag(job, step.spec);
+      return need.waits && model::Of(job).RunsOnce() && rollout::HaveSameTag(job, step.spec);
     });
     if (KeepsItsImage(step) && state_.moved_tags.contains(step.stored->id())) {
       Warn("service " + step.name(),
@@ -373,9 +365,8 @@ class Planner {
                           stack_.name + " --resolve-image always`"
                     : "`swarmctl service restart " + step.name() + "` gives it the new image"));
     }
-    const auto& labels = step.spec.annotations().labels();
-    const auto updates = labels.find("swarm.image-updates");
-    if (has_migration && !IsJob(step.spec) && updates != labels.end() && updates->second != "false")
+    const model::Service service = model::Of(step.spec);
+    if (has_migration && !service.IsJob() && service.Value(option::kImageUpdates))
       Warn("service " + step.name(),
            "the label swarm.image-updates gives it new images without running its migration; "
            "remove the label, and deploy with `pull_policy: always` instead");
@@ -387,14 +378,15 @@ class Planner {
     const auto own = state_.digests.find(step.stored == nullptr ? "" : step.stored->id());
     const auto jobs_own = state_.digests.find(job.stored->id());
     return state_.pins_tags && own != state_.digests.end() && jobs_own != state_.digests.end() &&
-           !IsJob(step.spec) && registry::IsMovableTag(job.spec.task().container().image()) &&
+           !model::Of(step.spec).IsJob() &&
+           registry::IsMovableTag(job.spec.task().container().image()) &&
            rollout::HaveSameTag(step.stored->spec(), job.spec) &&
            state_.first_releases.at(own->second) > state_.first_releases.at(jobs_own->second);
   }
 
   // Returns whether the service keeps its current image, whatever its tag refers to now.
   bool KeepsItsImage(const ServiceStep& step) const {
-    if (step.stored == nullptr || IsJob(step.spec)) return false;
+    if (step.stored == nullptr || model::Of(step.spec).IsJob()) return false;
     return step.action == Action::kNone ||
            (state_.pins_tags && step.action == Action::kUpdate && !step.renews_image &&
             HaveSameImage(step.spec, step.stored->spec()));
@@ -404,7 +396,6 @@ class Planner {
   // `depends_on`. A job with a bind mount is rerun because its files on the node may have changed
   // unnoticed, and Compose runs the job each time.
   void RepeatMigrations() {
-    const auto is_bind = [](const pb::Mount& mount) { return mount.type() == pb::Mount::BIND; };
     // A service comes after its dependencies, so going backwards also covers a chain of jobs.
     for (auto step = plan_.services.rbegin(); step != plan_.services.rend(); ++step) {
       const bool keeps_tasks = step->action == Action::kUpdate && !step->replaces_tasks;
@@ -412,11 +403,11 @@ class Planner {
           step->action != Action::kNone && step->action != Action::kRerun && !keeps_tasks;
       for (const ServiceStep::Need& need : step->needs) {
         ServiceStep& job = plan_.services[need.step];
-        if (!need.waits || job.action != Action::kNone || !jobs::RunsOnce(job.spec)) continue;
+        if (!need.waits || job.action != Action::kNone || !model::Of(job.spec).RunsOnce()) continue;
         const bool may_have_new_files =
             (state_.moved_tags.contains(job.stored->id()) && !KeepsItsImage(*step)) ||
             (step->renews_image && HaveSameImage(step->spec, job.spec)) ||
-            std::ranges::any_of(job.spec.task().container().mounts(), is_bind);
+            model::Of(job.spec).HasMount(model::Mount::Kind::kFolder);
         if ((changes && may_have_new_files) || IsAheadOf(*step, job)) job.action = Action::kRepeat;
       }
     }
@@ -432,16 +423,17 @@ class Planner {
       const convert::StackService& service = stack_.services[i].second;
       const auto may_run_older_image = [&](const pb::Service& other) {
         const auto digest = state_.digests.find(other.id());
-        return IsServiceOf(stack_.name, other) && !IsJob(other.spec()) &&
+        return IsServiceOf(stack_.name, other) && !model::Of(other).IsJob() &&
                rollout::HaveSameTag(other.spec(), step.spec) &&
                (digest == state_.digests.end() || digest->second != service.newest_digest);
       };
       const auto gets_new_image = [&](const ServiceStep& other) {
-        return !IsJob(other.spec) && rollout::HaveSameTag(other.spec, step.spec) &&
+        return !model::Of(other.spec).IsJob() && rollout::HaveSameTag(other.spec, step.spec) &&
                (IsCreated(other) ? other.spec.task().force_update() > 0 : !KeepsItsImage(other));
       };
-      const bool runs = IsCreated(step) || (IsJob(step.spec) && step.action != Action::kNone);
-      if (!runs || jobs::RunsOnlyOnSchedule(step.spec) ||
+      const bool runs =
+          IsCreated(step) || (model::Of(step.spec).IsJob() && step.action != Action::kNone);
+      if (!runs || model::Of(step.spec).RunsOnlyOnSchedule() ||
           !registry::IsMovableTag(step.spec.task().container().image()) ||
           std::ranges::none_of(state_.services.services(), may_run_older_image) ||
           (!service.always_pulls && std::ranges::none_of(plan_.services, gets_new_image)))
@@ -458,7 +450,7 @@ class Planner {
   // that has failed or completed.
   void HandleUnchangedService(ServiceStep* step) {
     const bool failed = state_.given_up.contains(step->stored->id());
-    if (failed && !jobs::HasSchedule(step->spec)) {
+    if (failed && !model::Of(step->spec).Has(option::kSchedule)) {
       step->action = Action::kRerun;
     } else if (failed) {
       Warn("service " + step->name(),

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "manager/payloads.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -20,7 +21,7 @@ Status ProbeCreation(Client& client, pb::ServiceSpec spec) {
   secrets->at(0).set_secret_id(access::kCheckSecretId);
   pb::CreateServiceRequest request;
   *request.mutable_spec() = std::move(spec);
-  const Status answer = client.Call<pb::CreateServiceResponse>("CreateService", request).status();
+  const Status answer = client.Call(pb::Control::kCreateService, request).status();
   return answer.cause() == Cause::kMissingSecretOrConfig ? Status::Ok() : answer;
 }
 
@@ -38,13 +39,13 @@ Status ProbeUpdate(Client& client, const std::string& id, pb::ServiceSpec spec) 
   request.set_service_id(id);
   request.mutable_service_version()->set_index(kImpossibleVersion);
   *request.mutable_spec() = std::move(spec);
-  Status answer = client.Call<pb::UpdateServiceResponse>("UpdateService", request).status();
+  Status answer = client.Call(pb::Control::kUpdateService, request).status();
   // In an update, the admission policy is asked only after the references were found. So retry
   // without the placeholders.
   if (answer.cause() == Cause::kMissingSecretOrConfig) {
     DropPlaceholders<Secrets>(request.mutable_spec());
     DropPlaceholders<Configs>(request.mutable_spec());
-    answer = client.Call<pb::UpdateServiceResponse>("UpdateService", request).status();
+    answer = client.Call(pb::Control::kUpdateService, request).status();
   }
   return IsVersionConflict(answer) ? Status::Ok() : answer;
 }

@@ -12,7 +12,7 @@
 
 #include "base/fd.h"
 #include "cli/flags.h"
-#include "compose/paths.h"
+#include "model/paths.h"
 #include "output/words.h"
 #include "volumes/placeholders.h"
 
@@ -75,7 +75,7 @@ class ShipmentReader {
     if (error) return Unreadable(path, error.value());
     if (path.empty()) root_ = real;
     // Refuse a link out of the folder. A bind mount would not show the link's target either.
-    if (!compose::IsWithin(real, root_)) return Obstacle(path, "is a link out of the folder");
+    if (!model::IsWithin(real, root_)) return Obstacle(path, "is a link out of the folder");
     struct stat info{};
     if (stat(real.c_str(), &info) != 0) return Unreadable(path, errno);
     if ((info.st_mode & 0044) == 0 && !shipment_.private_path) shipment_.private_path = path;

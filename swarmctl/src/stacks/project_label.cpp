@@ -4,22 +4,16 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "manager/resolve.h"
+#include "model/service.h"
 #include "privileges/publish_addresses.h"
-#include "project/labels.h"
-#include "service_data/labels.h"
 #include "stacks/cluster_state.h"
 #include "stacks/local_node.h"
 
 namespace swarm::ctl {
 namespace {
-
-std::optional<std::string> FindLabel(const pb::ServiceSpec& spec, std::string_view key) {
-  const auto& labels = spec.annotations().labels();
-  const auto found = labels.find(std::string(key));
-  return found == labels.end() ? std::nullopt : std::optional(found->second);
-}
 
 // Returns whether the service has a key that makes it run across the cluster instead of on the
 // project's node. A `pre_start` step follows its service.
@@ -52,38 +46,40 @@ Status LabelProjectNode(Invocation& run, const MountFacts& facts,
   bool is_project = false;
   for (const pb::Service& service : stored.services()) {
     before[NameOf(service)] = service.spec();
-    const auto label = FindLabel(service.spec(), project::kNodeLabel);
+    const auto label = model::Of(service).Get(option::kProjectNode);
     is_project = is_project || label;
-    if (!machine) machine = label ? label : FindLabel(service.spec(), service_data::kMachineLabel);
+    if (!machine) machine = label ? label : model::Of(service).Get(option::kMachine);
   }
   for (auto& [key, service] : stack->services) {
     const bool is_new = !before.contains(service.spec.annotations().name());
     const pb::ServiceSpec& old = before[service.spec.annotations().name()];
+    const auto project_node = model::Of(old).Get(option::kProjectNode);
     // In a stack whose stored services have the label swarm.project-node, a service with several
     // replicas was left unlabelled only because of those replicas. It gets the label once the file
     // no longer asks for several replicas.
     const bool was_spread = is_project && old.replicated().replicas() > 1;
     const bool joins = facts.has_data_rules() && (is_new || together || was_spread);
-    const bool in_project = !AsksForCluster(*stack, key) && (joins || project::HasNodeLabel(old));
+    const bool in_project = !AsksForCluster(*stack, key) && (joins || project_node);
     // A port at 127.0.0.1 means this machine, even with `replicas: 1` or in an older stack.
     const bool has_port = privileges::ServesAtLoopback(service.spec);
     const bool needs_machine = facts.has_data_rules() && !in_project && has_port &&
-                               (!privileges::ServesAtLoopback(old) || project::HasNodeLabel(old));
+                               (!privileges::ServesAtLoopback(old) || project_node);
     if (!machine && (in_project || needs_machine)) {
       SWARM_ASSIGN_OR_RETURN(machine, OwnHostname(run));
     }
     // A label that the file sets is not overwritten.
-    auto& labels = *service.spec.mutable_annotations()->mutable_labels();
-    if (in_project) {
-      labels.insert({std::string(project::kNodeLabel),
-                     FindLabel(old, project::kNodeLabel).value_or(*machine)});
-    }
+    const auto set_if_absent = [&spec = service.spec](const option::Declaration& wanted,
+                                                      std::string_view value) {
+      if (!model::Of(spec).Has(wanted))
+        wanted.Set(spec.mutable_annotations()->mutable_labels(), value);
+    };
+    if (in_project) set_if_absent(option::kProjectNode, project_node.value_or(*machine));
     // Keep the label swarm.machine, which ties the service to one machine, if an earlier release or
     // `service update` has set it. A file could set it only with `deploy`.
-    const auto chosen = FindLabel(old, service_data::kMachineLabel);
+    const auto chosen = model::Of(old).Get(option::kMachine);
     const bool keeps = chosen && (has_port || !service.has_deploy) && !(together && in_project);
     if (keeps || needs_machine)
-      labels.insert({std::string(service_data::kMachineLabel), keeps ? *chosen : *machine});
+      set_if_absent(option::kMachine, keeps ? *chosen : std::string_view(*machine));
   }
   return Status::Ok();
 }

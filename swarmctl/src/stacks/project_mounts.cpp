@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "compose/paths.h"
+#include "model/service.h"
 #include "output/words.h"
 #include "stacks/mount_locations.h"
 #include "stacks/project_files.h"
@@ -51,7 +52,7 @@ auto Overlapping(const Map& by_source, const std::string& source) {
     if (const auto it = by_source.find(above); it != by_source.end()) out.push_back(&*it);
   }
   for (auto it = by_source.lower_bound(source + "/");
-       it != by_source.end() && compose::IsWithin(it->first, source); ++it) {
+       it != by_source.end() && model::IsWithin(it->first, source); ++it) {
     out.push_back(&*it);
   }
   return out;
@@ -84,12 +85,12 @@ class MountPlacer {
     return compose::JoinPath(path.starts_with('~') ? "/" : stack_.folder, path);
   }
 
-  void NoteWriter(const pb::ServiceSpec& spec, const pb::Mount& mount, bool relative) {
-    if (mount.type() != pb::Mount::BIND || mount.readonly()) return;
-    const std::string source = compose::CleanPath(mount.source());
+  void NoteWriter(const pb::ServiceSpec& spec, const model::Mount& mount, bool relative) {
+    if (!mount.Is(model::Mount::Kind::kFolder) || !mount.writable()) return;
+    const std::string source = mount.source();
     // Ignore a mount above the project: a tool that mounts the whole machine does not make every
     // file of the project its data.
-    const bool above = source != stack_.folder && compose::IsWithin(stack_.folder, source);
+    const bool above = source != stack_.folder && model::IsWithin(stack_.folder, source);
     if (relative || !above) writers_.emplace(source, spec.annotations().name());
   }
 
@@ -97,11 +98,12 @@ class MountPlacer {
     for (auto& [key, service] : stack_.services) {
       for (const convert::Bind& bind : service.binds) {
         const PathUse use{&key, &service.spec, &bind};
-        NoteWriter(service.spec, *use.mount(), !bind.path.empty());
+        const model::Mount mount(*use.mount());
+        NoteWriter(service.spec, mount, !bind.path.empty());
         if (bind.path.empty()) continue;
         ProjectPath& path = paths_[SourceOf(bind.path)];
         path.path = bind.path;
-        path.source = compose::CleanPath(use.mount()->source());
+        path.source = mount.source();
         path.uses.push_back(use);
       }
     }
@@ -116,8 +118,8 @@ class MountPlacer {
       if (deployed.contains(name)) continue;
       std::set<std::string> relative;
       for (const auto& one : LabelledLocations(service.spec())) relative.insert(one.second.source);
-      for (const pb::Mount& mount : service.spec().task().container().mounts()) {
-        NoteWriter(service.spec(), mount, relative.contains(mount.source()));
+      for (const model::Mount& mount : model::Of(service).Mounts()) {
+        NoteWriter(service.spec(), mount, relative.contains(mount.spec().source()));
       }
     }
   }
@@ -361,7 +363,7 @@ class MountPlacer {
       mount->set_type(pb::Mount::VOLUME);
       mount->set_source(NameForPath(stack_.name, path.path));
       mount->clear_bind_options();
-      (*mount->mutable_volume_options()->mutable_labels())[convert::kNamespace] = stack_.name;
+      model::SetStack(stack_.name, mount->mutable_volume_options()->mutable_labels());
     } else if (location.kind == Kind::kBind) {
       mount->set_source(location.source);
       const bool folder = path.is_missing_or_empty() || path.kind == SourceKind::kFolder;
@@ -400,7 +402,7 @@ class MountPlacer {
           location_text +
           ", which is removed, drained or excluded by a constraint, so the tasks wait; to run "
           "them elsewhere, use a named volume and fill it with `swarmctl volume copy` or `import`");
-    } else if (use.spec->has_global() || use.spec->has_global_job()) {
+    } else if (model::Of(*use.spec).IsGlobal()) {
       warn(location_text +
            ", so this global service runs only there; add :ro if it is small and only read, or use "
            "a named volume or an absolute path");
@@ -446,14 +448,15 @@ class MountPlacer {
   // Warns if a writable mount gets another source than in the stored service. A moved Compose file
   // or a variable such as PWD can cause that unintentionally.
   void WarnOfOtherSource(const PathUse& use) {
-    const pb::Mount* stored = facts_.StoredMount(*use.spec, use.mount()->target());
-    if (stored == nullptr || stored->readonly() || stored->source().empty() ||
-        stored->source() == use.mount()->source()) {
+    const model::Mount mount(*use.mount());
+    const auto stored = facts_.StoredMount(*use.spec, mount.target());
+    if (!stored || !stored->WritesData() || stored->Is(model::Mount::Kind::kAnonymous) ||
+        stored->source() == mount.source()) {
       return;
     }
     report_.warnings.push_back(
         use.Message(absl::StrCat(stored->target(), " changes from ", stored->source(), " to ",
-                                 use.mount()->source(), ", and its data is not moved")));
+                                 mount.source(), ", and its data is not moved")));
   }
 
   const MountFacts& facts_;

@@ -22,9 +22,6 @@ MountReport PlaceMounts(const MountFacts& facts, convert::Stack* stack);
 // The part of PlaceMounts for the binds that keep their sources, in plain_binds.cpp.
 void AdaptAbsoluteBinds(const MountFacts& facts, convert::Stack* stack, MountReport* report);
 
-// Returns whether the source is part of the system, such as a socket, rather than a data folder.
-bool IsSystemSource(const std::string& written);
-
 // Lets the node create the mount's folder. A new mount gets this option if `if_new` is set. A
 // stored mount without the option normally stays without it: the change would replace the tasks,
 // and let them start with an empty folder on another node.

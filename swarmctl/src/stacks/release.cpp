@@ -17,6 +17,7 @@
 #include "rollout/rollout.h"
 #include "services/gateway_warnings.h"
 #include "storage/volume_notices.h"
+#include "swarmd/v1/releases.calls.h"
 #include "wait/failure_cause.h"
 #include "wait/pacer.h"
 #include "wait/rollout.h"
@@ -59,12 +60,9 @@ void PrintNoticesOfStack(Invocation& run, const std::string& stack, const Plan& 
 std::string UndoHint(Invocation& run, const std::string& stack, std::uint64_t number) {
   swarmd::v1::ListReleasesRequest request;
   request.set_stack(stack);
-  const auto answer =
-      run.client.Begin(ReleasesMethod("ListReleases"), Payload::Of(std::move(request)));
   // A user who has pressed Ctrl-C should not have to wait for an unreachable manager.
-  if (!answer.ok() || !(*answer)->Wait(std::chrono::seconds(2))) return "";
-  const Result<Payload> reply = (*answer)->Take();
-  const auto listed = (reply.ok() ? *reply : Payload()).As<swarmd::v1::ListReleasesResponse>();
+  const auto listed = run.client.CallWithin(
+      std::chrono::seconds(2), swarmd::v1::Releases::kListReleases, std::move(request));
   if (!listed.ok() || (*listed)->releases().empty() ||
       (*listed)->releases().rbegin()->number() != number)
     return "";
@@ -129,8 +127,8 @@ Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::Re
       SetDuration(*left, request.mutable_timeout());
       SetDuration(*run_.client.timeout(), request.mutable_rollback_timeout());
     }
-    SWARM_ASSIGN_OR_RETURN(response, run_.client.CallService<swarmd::v1::ApplyReleaseResponse>(
-                                         ReleasesMethod("ApplyRelease"), request));
+    SWARM_ASSIGN_OR_RETURN(response,
+                           run_.client.Call(swarmd::v1::Releases::kApplyRelease, request));
     return Status::Ok();
   }));
   return response;
@@ -159,8 +157,7 @@ Result<bool> ReleaseRun::Drive(const swarmd::v1::ReleasePlan& plan) {
     request.set_client(UserAtHost());
     request.set_target(target_);
     rollout::ListPlannedWrites(plan, &request);
-    const auto begun = run_.client.CallService<swarmd::v1::BeginReleaseResponse>(
-        ReleasesMethod("BeginRelease"), request);
+    const auto begun = run_.client.Call(swarmd::v1::Releases::kBeginRelease, request);
     if (IsUnanswered(begun.status())) return begun.status();
     if (!begun.ok()) run_.Warn("the release is not recorded: " + begun.status().message());
     begun_ = begun.ok() ? *begun : swarmd::v1::BeginReleaseResponse();
@@ -184,9 +181,7 @@ Status ReleaseRun::End(Release::State outcome) {
   request.set_stack(stack_);
   request.set_number(begun_->number());
   request.set_state(outcome);
-  return run_.client
-      .CallService<swarmd::v1::EndReleaseResponse>(ReleasesMethod("EndRelease"), request)
-      .status();
+  return run_.client.Call(swarmd::v1::Releases::kEndRelease, request).status();
 }
 
 Status KeepPayloadsOfReleases(Client& client, Plan* plan) {

@@ -10,17 +10,16 @@
 #include <vector>
 
 #include "base/removal_order.h"
-#include "base/task_times.h"
-#include "compose/paths.h"
-#include "convert/stack.h"
 #include "manager/adapter.h"
 #include "manager/payloads.h"
 #include "manager/releases.h"
+#include "model/service.h"
 #include "output/words.h"
 #include "stacks/cluster_state.h"
 #include "stacks/mount_locations.h"
-#include "stacks/project_mounts.h"
 #include "storage/local_volumes.h"
+#include "swarmd/v1/local_volumes.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "wait/failure_cause.h"
 #include "wait/observer.h"
 #include "wait/pacer.h"
@@ -44,7 +43,7 @@ Status ReportRemoval(Invocation& run, const char* kind, const std::string& name,
 Status SendRemoveService(Client& client, const pb::Service& service) {
   pb::RemoveServiceRequest request;
   request.set_service_id(service.id());
-  return client.Call<pb::RemoveServiceResponse>("RemoveService", request).status();
+  return client.Call(pb::Control::kRemoveService, request).status();
 }
 
 // Removes the stack's secrets or configs, and returns how many the stack had.
@@ -53,7 +52,7 @@ Result<int> RemovePayloads(Invocation& run, const std::string& stack) {
   SWARM_ASSIGN_OR_RETURN(const auto all, Kind::List(run.client));
   int count = 0;
   for (const auto& object : all) {
-    if (StackOf(object) != stack) continue;
+    if (model::StackOf(object) != stack) continue;
     ++count;
     SWARM_RETURN_IF_ERROR(
         ReportRemoval(run, Kind::kWord, NameOf(object), Kind::Remove(run.client, object.id())));
@@ -83,7 +82,7 @@ Status RemoveStackNetwork(Invocation& run, const pb::Network& network) {
   pb::RemoveNetworkRequest request;
   request.set_network_id(network.id());
   for (int attempt = 1;; ++attempt) {
-    Status status = run.client.Call<pb::RemoveNetworkResponse>("RemoveNetwork", request).status();
+    Status status = run.client.Call(pb::Control::kRemoveNetwork, request).status();
     if (status.code() != Code::kFailedPrecondition) return status;
     if (attempt == 1) SWARM_RETURN_IF_ERROR(CheckNoServiceUses(run.client, network));
     if (attempt == kAttemptsBeforeWaitingMessage) {
@@ -125,16 +124,15 @@ std::string NodeOfBind(Client& client, const pb::Service& service, const std::st
   return nodes.ok() && nodes->size() == 1 ? *nodes->begin() : "";
 }
 
-// Returns the sources of writable bind mounts that are not among `recorded`, the data that the
-// leader knows.
+// Returns the folders with written data that are not among `recorded`, the data that the leader
+// knows.
 std::vector<LocalVolume> UnrecordedBinds(Client& client, const pb::ListServicesResponse& own,
                                          const std::vector<LocalVolume>& recorded) {
   std::set<std::pair<std::string, std::string>> binds;  // the source, and the node's ID
   for (const pb::Service& service : own.services()) {
-    for (const pb::Mount& mount : service.spec().task().container().mounts()) {
-      const std::string& source = mount.source();
-      if (mount.type() != pb::Mount::BIND || mount.readonly() || IsSystemSource(source)) continue;
-      binds.emplace(compose::CleanPath(source), NodeOfBind(client, service, source));
+    for (const model::Mount& mount : model::Of(service).Mounts()) {
+      if (mount.Is(model::Mount::Kind::kFolder) && mount.WritesData())
+        binds.emplace(mount.source(), NodeOfBind(client, service, mount.spec().source()));
     }
   }
   for (const LocalVolume& copy : recorded) {
@@ -165,7 +163,7 @@ Status AwaitTasks(Invocation& run, const std::vector<const pb::Service*>& remove
                !seen->IsOnDownNode(*task);
       };
       if (std::ranges::none_of(seen->tasks, lives)) break;
-      if (run.environment.steady() - began > base::StopTimeoutOf(service->spec().task())) {
+      if (run.environment.steady() - began > model::StopTimeoutOf(service->spec().task())) {
         run.Warn("service " + NameOf(*service) +
                  " has not stopped in time; the services that it depends on are removed anyway");
         break;
@@ -217,10 +215,9 @@ Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const std::string
                                               std::set<std::string> external) {
   const auto collect = [&stack](const pb::ServiceSpec& spec, bool labelled,
                                 std::set<std::string>* names) {
-    for (const pb::Mount& mount : spec.task().container().mounts()) {
-      const auto& labels = mount.volume_options().labels();
-      const auto label = labels.find(convert::kNamespace);
-      if (!mount.source().empty() && labelled == (label != labels.end() && label->second == stack))
+    for (const model::Mount& mount : model::Of(spec).Mounts()) {
+      const std::string* owner = mount.declaring_stack();
+      if (!mount.source().empty() && labelled == (owner != nullptr && *owner == stack))
         names->insert(mount.source());
     }
   };
@@ -267,9 +264,9 @@ std::set<std::string> TakeOwnVolumes(const std::set<std::string>& declared,
 // Waits until the tasks of the removed services have stopped, and deletes the volumes.
 Status DeleteVolumes(Invocation& run, const std::string& stack, const pb::ListServicesResponse& own,
                      const std::set<std::string>& names) {
-  Duration longest_stop = base::StopTimeoutOf(pb::TaskSpec());
+  Duration longest_stop = model::StopTimeoutOf(pb::TaskSpec());
   for (const pb::Service& service : own.services())
-    longest_stop = std::max(longest_stop, base::StopTimeoutOf(service.spec().task()));
+    longest_stop = std::max(longest_stop, model::StopTimeoutOf(service.spec().task()));
   const SteadyTime deadline = run.environment.steady() + longest_stop;
   const auto is_stopping = [](const LocalVolume& copy) {
     return copy.services().empty() && !copy.tasks().empty();
@@ -294,8 +291,7 @@ Status DeleteVolumes(Invocation& run, const std::string& stack, const pb::ListSe
                   Escaped(absl::StrCat("volume ", name, " was not deleted, because service ",
                                        Join(copy.services(), ", "), " mounts it")));
     if (copy.services().empty()) {
-      status = run.client.CallService<LocalVolume>(LocalVolumesMethod("RemoveLocalVolume"), request)
-                   .status();
+      status = run.client.Call(swarmd::v1::LocalVolumes::kRemoveLocalVolume, request).status();
     }
     // A second `stack rm --volumes` would find no services and so no volumes. So the hint names a
     // command for each remaining volume.
@@ -346,11 +342,11 @@ Status RemoveStack(Invocation& run, const std::string& name,
   if (!to_delete.empty()) SWARM_RETURN_IF_ERROR(DeleteVolumes(run, name, own, to_delete));
   SWARM_ASSIGN_OR_RETURN(const int secrets, RemovePayloads<Secrets>(run, name));
   SWARM_ASSIGN_OR_RETURN(const int configs, RemovePayloads<Configs>(run, name));
-  SWARM_ASSIGN_OR_RETURN(const auto networks, run.client.Call<pb::ListNetworksResponse>(
-                                                  "ListNetworks", pb::ListNetworksRequest()));
+  SWARM_ASSIGN_OR_RETURN(const auto networks,
+                         run.client.Call(pb::Control::kListNetworks, pb::ListNetworksRequest()));
   int count = own.services_size() + secrets + configs;
   for (const pb::Network& network : networks.networks()) {
-    if (StackOf(network) != name) continue;
+    if (model::StackOf(network) != name) continue;
     ++count;
     SWARM_RETURN_IF_ERROR(
         ReportRemoval(run, "network", NameOf(network), RemoveStackNetwork(run, network)));

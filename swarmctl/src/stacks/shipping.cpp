@@ -5,6 +5,10 @@
 #include <vector>
 
 #include "compose/paths.h"
+#include "model/mount.h"
+#include "model/options.h"
+#include "model/paths.h"
+#include "model/stack.h"
 #include "stacks/mount_locations.h"
 
 namespace swarm::ctl {
@@ -16,9 +20,9 @@ std::vector<std::string> TargetsBelow(const std::string& folder,
   std::vector<std::string> out;
   const auto add = [&](const char* base, const std::string& name) {
     const std::string target = compose::JoinPath(base, name);
-    if (target != folder && compose::IsWithin(target, folder)) out.push_back(target);
+    if (target != folder && model::IsWithin(target, folder)) out.push_back(target);
   };
-  for (const pb::Mount& mount : container.mounts()) add("/", mount.target());
+  for (const model::Mount& mount : model::MountsOf(container)) add("/", mount.target());
   for (const auto& use : container.secrets()) add("/run/secrets", use.file().name());
   for (const auto& use : container.configs()) add("/", use.file().name());
   return out;
@@ -30,7 +34,8 @@ std::string DeclareShippedFile(const Shipment::File& file, const convert::Bind& 
   std::string path = bind.path + file.path;
   convert::StackFile& secret = stack->secrets[path];
   secret.place = bind.place;
-  secret.labels = {{convert::kNamespace, stack->name}, {kProjectFileLabel, path}};
+  model::SetStack(stack->name, &secret.labels);
+  option::kProjectFile.Set(&secret.labels, path);
   // A secret cannot be empty, so an empty file becomes a template with an empty result.
   const bool empty = file.data.empty();
   secret.name = NameForPath(stack->name, empty ? path + "/" : path);
@@ -43,11 +48,11 @@ std::string DeclareShippedFile(const Shipment::File& file, const convert::Bind& 
 
 void AddShipment(const Shipment& shipment, const convert::Bind& bind, pb::ContainerSpec* container,
                  convert::Stack* stack) {
-  const std::string target = compose::CleanPath(container->mounts(bind.mount).target());
+  const std::string target = model::MountsOf(*container)[bind.mount].target();
   const std::vector<std::string> others = TargetsBelow(target, *container);
   const auto hidden = [&](const std::string& path) {
     return std::ranges::any_of(
-        others, [&](const std::string& other) { return compose::IsWithin(target + path, other); });
+        others, [&](const std::string& other) { return model::IsWithin(target + path, other); });
   };
   // Like a bind mount, a tmpfs hides the files that the image has in that folder.
   for (const std::string& folder : shipment.folders) {

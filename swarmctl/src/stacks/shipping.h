@@ -3,16 +3,14 @@
 #pragma once
 
 #include "convert/stack.h"
+#include "model/options.h"
 #include "stacks/project_files.h"
 
 namespace swarm::ctl {
 
-// The label of such a secret. Its value is the file's path in the project.
-inline constexpr const char* kProjectFileLabel = "swarm.project-file";
-
 // Whether a secret holds a file of the project. Users know the file, and not the secret.
 inline bool IsProjectFile(const pb::Annotations& secret) {
-  return secret.labels().contains(kProjectFileLabel);
+  return option::kProjectFile.In(secret).has_value();
 }
 
 // Mounts the shipment (the files of a bind mount's source) in the container at the target of

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "model/stack.h"
 #include "output/output.h"
 #include "output/words.h"
 #include "stacks/cluster_state.h"
@@ -21,7 +22,7 @@ Result<std::optional<pb::Service>> FindServiceByShortName(Invocation& run,
   std::optional<pb::Service> found;
   std::vector<std::string> names;
   for (const pb::Service& service : all.services()) {
-    const std::string stack = StackOf(service);
+    const std::string& stack = model::StackOf(service);
     const bool is_key = NameOf(service) == convert::ServiceName(stack, name);
     if (stack.empty() ||
         (!is_key && std::ranges::none_of(service.spec().task().networks(), has_alias)))

@@ -12,7 +12,7 @@
 #include "cli/registration.h"
 #include "compose/project.h"
 #include "convert/stack.h"
-#include "jobs/one_off.h"
+#include "model/service.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
@@ -139,7 +139,7 @@ Status ShowLogsOfStack(Invocation& run) {
   pb::LogSelector selector;
   for (const pb::Service& service : found.services()) {
     // The jobs of `swarmctl run` keep no logs.
-    if (!jobs::IsOneOff(service.spec())) selector.add_service_ids(service.id());
+    if (!model::Of(service).IsOneOff()) selector.add_service_ids(service.id());
   }
   return ShowLogs(run, selector);
 }

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/json.h"
-#include "jobs/one_off.h"
+#include "model/service.h"
 #include "output/listing.h"
 #include "stacks/cluster_state.h"
 #include "tasks/service_reports.h"
@@ -26,8 +26,8 @@ std::vector<StackRow> StackRowsOf(const std::vector<const pb::Service*>& service
                                   const ServiceReports& reports) {
   std::map<std::string, StackRow> by_name;
   for (const pb::Service* service : services) {
-    StackRow& row = by_name[StackOf(*service)];
-    row.name = StackOf(*service);
+    StackRow& row = by_name[model::StackOf(*service)];
+    row.name = model::StackOf(*service);
     ++row.services;
     const auto report = reports.find(service->id());
     if (report == reports.end() || report->second.state >= row.state) continue;
@@ -51,7 +51,7 @@ Status ListStacks(Invocation& run) {
   SortByName(found.mutable_services());
   auto services = PointersTo(found.services());
   std::erase_if(services, [](const pb::Service* service) {
-    return StackOf(*service).empty() || jobs::IsOneOff(service->spec());
+    return model::Of(*service).deployed_stack().empty();
   });
   if (form == Form::kIds) {
     for (const StackRow& row : StackRowsOf(services, {})) run.out += Escaped(row.name) + "\n";

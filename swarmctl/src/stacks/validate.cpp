@@ -14,6 +14,7 @@
 #include "services/admission_warnings.h"
 #include "stacks/data_plan.h"
 #include "stacks/probes.h"
+#include "swarmd/v1/deployments.calls.h"
 #include "validation/writes.h"
 
 namespace swarm::ctl {
@@ -133,9 +134,10 @@ class WriteList {
 
 using Refusals = std::map<std::size_t, std::string>;  // by the index of the write
 
-Result<Refusals> AskForRefusals(Invocation& run, const char* method, const WriteList& writes) {
-  SWARM_ASSIGN_OR_RETURN(const auto answer,
-                         run.client.CallService<validation::Response>(method, writes.request()));
+Result<Refusals> AskForRefusals(Invocation& run,
+                                UnaryMethod<validation::Request, validation::Response> method,
+                                const WriteList& writes) {
+  SWARM_ASSIGN_OR_RETURN(const auto answer, run.client.Call(method, writes.request()));
   // Without --dry-run, the real writes return the same warnings.
   if (run.flags.Bool("dry-run")) ShowAdmissionWarnings(run, answer);
   Refusals out;
@@ -165,9 +167,10 @@ Result<Refusals> FindRefusals(Invocation& run, const WriteList& writes, std::str
   if (const Status bad = validation::CheckRequest(writes.request()); !bad.ok()) {
     *unchecked = bad.message() + kPartialCheckSuffix;
   } else {
-    auto all = AskForRefusals(run, validation::kValidateDeployment, writes);
+    auto all = AskForRefusals(run, swarmd::v1::Deployments::kValidateDeployment, writes);
     if (!IsLacking(all.status())) return all;
-    SWARM_ASSIGN_OR_RETURN(refusals, AskForRefusals(run, validation::kCheckRights, writes));
+    SWARM_ASSIGN_OR_RETURN(refusals,
+                           AskForRefusals(run, swarmd::v1::Deployments::kCheckRights, writes));
     if (writes.has_more_than_services()) *unchecked = all.status().message() + kPartialCheckSuffix;
   }
   SWARM_RETURN_IF_ERROR(ProbeServices(run.client, writes, &refusals));

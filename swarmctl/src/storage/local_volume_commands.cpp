@@ -9,6 +9,7 @@
 
 #include "cli/errors.h"
 #include "cli/registration.h"
+#include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -110,19 +111,21 @@ Result<std::vector<LocalVolume>> CopiesNamed(Invocation& run, const std::string&
   return Status(Code::kNotFound, "volume " + Escaped(name) + " not found" + where);
 }
 
-Result<LocalVolume> ChangeCopy(Client& client, const std::string& method, const std::string& name,
-                               const std::string& node) {
+Result<LocalVolume> ChangeCopy(Client& client,
+                               UnaryMethod<swarmd::v1::LocalVolumeRequest, LocalVolume> method,
+                               const std::string& name, const std::string& node) {
   swarmd::v1::LocalVolumeRequest request;
   request.set_name(name);
   request.set_node_id(node);
-  return client.CallService<LocalVolume>(LocalVolumesMethod(method), request);
+  return client.Call(method, request);
 }
 
 Status ForgetVolumes(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const std::string node, NodeOfCopy(run, "node"));
   return run.ForEach("volume name missing", [&](const std::string& name) -> Status {
-    SWARM_ASSIGN_OR_RETURN(const auto copy,
-                           ChangeCopy(run.client, "ForgetLocalVolume", name, node));
+    SWARM_ASSIGN_OR_RETURN(
+        const auto copy,
+        ChangeCopy(run.client, swarmd::v1::LocalVolumes::kForgetLocalVolume, name, node));
     run.out += name + "\n";
     run.err += Escaped(absl::StrCat("Note: no task waits for volume ", name, " on node ",
                                     HostOfCopy(copy), " any more; no files were deleted")) +
@@ -195,8 +198,9 @@ Status PruneVolumes(Invocation& run) {
   std::set<std::string> unreachable_nodes;
   for (const LocalVolume& copy : copies) {
     if (unreachable_nodes.contains(copy.node_id())) continue;
-    const Status status =
-        ChangeCopy(run.client, "RemoveLocalVolume", copy.volume().name(), copy.node_id()).status();
+    const Status status = ChangeCopy(run.client, swarmd::v1::LocalVolumes::kRemoveLocalVolume,
+                                     copy.volume().name(), copy.node_id())
+                              .status();
     if (status.ok()) {
       ++count;
       bytes += copy.volume().size().disk_bytes();
@@ -301,8 +305,7 @@ Status CreateLocalVolume(Invocation& run, const pb::Annotations& annotations) {
     }
   }
   SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeForNewCopy(run, "node"));
-  const auto copy =
-      run.client.CallService<LocalVolume>(LocalVolumesMethod("CreateLocalVolume"), request);
+  const auto copy = run.client.Call(swarmd::v1::LocalVolumes::kCreateLocalVolume, request);
   if (!copy.ok()) return copy.status();
   run.out += annotations.name() + "\n";
   if (request.node_id().empty()) {
@@ -341,7 +344,9 @@ Status RemoveLocalVolume(Invocation& run, const std::string& name) {
                             run.flags.String("node"), "`"));
   }
   SWARM_ASSIGN_OR_RETURN(const std::string node, NodeOfCopy(run, "node"));
-  SWARM_ASSIGN_OR_RETURN(const auto copy, ChangeCopy(run.client, "RemoveLocalVolume", name, node));
+  SWARM_ASSIGN_OR_RETURN(
+      const auto copy,
+      ChangeCopy(run.client, swarmd::v1::LocalVolumes::kRemoveLocalVolume, name, node));
   run.out += name + "\n";
   if (copy.volume().kind() == NodeVolume::FOLDER) {
     run.err += "Note: the folder is no longer listed; its files stay on node " +

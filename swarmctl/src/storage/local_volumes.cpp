@@ -4,15 +4,16 @@
 #include <utility>
 
 #include "manager/resolve.h"
+#include "model/mount.h"
 #include "output/words.h"
-#include "volumes/ties.h"
+#include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::ctl {
 
 Result<ListLocalVolumesResponse> ListLocalVolumes(Client& client,
                                                   const ListLocalVolumesRequest& request) {
-  SWARM_ASSIGN_OR_RETURN(Answers parts, client.Open(LocalVolumesMethod("ListLocalVolumes"),
-                                                    Payload::Of(ListLocalVolumesRequest(request))));
+  SWARM_ASSIGN_OR_RETURN(Answers parts, client.Open(swarmd::v1::LocalVolumes::kListLocalVolumes,
+                                                    ListLocalVolumesRequest(request)));
   for (ListLocalVolumesResponse all;;) {
     const Answers::Message message = parts.Next();
     if (!message.ok()) return message.status();
@@ -50,10 +51,8 @@ const std::string& HostOfCopy(const LocalVolume& copy) {
 }
 
 bool MountsLocalVolume(const pb::TaskSpec& task) {
-  return std::ranges::any_of(task.container().mounts(), [](const pb::Mount& mount) {
-    const pb::Driver& driver = mount.volume_options().driver_config();
-    return mount.type() == pb::Mount::VOLUME && !mount.source().empty() &&
-           volumes::IsOnLocalDisk(driver.name(), driver.options());
+  return std::ranges::any_of(model::MountsOf(task.container()), [](const model::Mount& mount) {
+    return mount.Is(model::Mount::Kind::kVolume) && mount.HoldsDataOnNode();
   });
 }
 

@@ -15,10 +15,6 @@ using ::swarmd::v1::ListLocalVolumesResponse;
 using ::swarmd::v1::LocalVolume;
 using ::swarmd::v1::NodeVolume;
 
-inline std::string LocalVolumesMethod(const std::string& name) {
-  return "/swarmd.v1.LocalVolumes/" + name;
-}
-
 // Returns the whole list, joined from its parts.
 Result<ListLocalVolumesResponse> ListLocalVolumes(Client& client,
                                                   const ListLocalVolumesRequest& request);

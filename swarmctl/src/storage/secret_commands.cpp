@@ -12,11 +12,12 @@
 #include "domains/certificates.h"
 #include "manager/payloads.h"
 #include "manager/resolve.h"
+#include "model/options.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
 #include "services/gateway_warnings.h"
-#include "swarmd/v1/gateway.pb.h"
+#include "swarmd/v1/gateway.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -75,8 +76,7 @@ Status CreateObject(Invocation& run) {
   }
   SWARM_ASSIGN_OR_RETURN(const auto made, Kind::Create(run.client, spec));
   run.out += made.id() + "\n";
-  if (std::is_same_v<Kind, Secrets> &&
-      spec.annotations().labels().contains(domains::kCertificateLabel))
+  if (std::is_same_v<Kind, Secrets> && option::kCertificate.In(spec.annotations()))
     WarnOfGateway(run, run.arguments[0]);
   return Status::Ok();
 }
@@ -145,8 +145,8 @@ Status InspectObject(Invocation& run) {
 
 // Returns an empty list if the leader has no gateway.
 swarmd::v1::ListDomainsResponse DomainsOfGateway(Invocation& run) {
-  const auto found = run.client.CallService<swarmd::v1::ListDomainsResponse>(
-      "/swarmd.v1.Gateway/ListDomains", swarmd::v1::ListDomainsRequest());
+  const auto found =
+      run.client.Call(swarmd::v1::Gateway::kListDomains, swarmd::v1::ListDomainsRequest());
   return found.ok() ? *found : swarmd::v1::ListDomainsResponse();
 }
 
@@ -197,7 +197,7 @@ Status RemoveObject(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(const auto object, Kind::Find(run.client, text, Purpose::kChange));
     const pb::Annotations& annotations = object.spec().annotations();
     swarmd::v1::ListDomainsResponse before;
-    if (std::is_same_v<Kind, Secrets> && annotations.labels().contains(domains::kCertificateLabel))
+    if (std::is_same_v<Kind, Secrets> && option::kCertificate.In(annotations))
       before = DomainsOfGateway(run);
     SWARM_RETURN_IF_ERROR(Kind::Remove(run.client, object.id()));
     run.out += object.id() + "\n";

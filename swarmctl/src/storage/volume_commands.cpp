@@ -12,6 +12,7 @@
 #include "output/words.h"
 #include "services/service_flags.h"
 #include "storage/local_volume_commands.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -167,8 +168,7 @@ Status CreateVolume(Invocation& run) {
         run, "preferred-place", spec->mutable_accessibilityrequirements()->mutable_preferred()));
   }
   SWARM_RETURN_IF_ERROR(ReadSecrets(run, spec));
-  SWARM_ASSIGN_OR_RETURN(const auto response,
-                         run.client.Call<pb::CreateVolumeResponse>("CreateVolume", request));
+  SWARM_ASSIGN_OR_RETURN(const auto response, run.client.Call(pb::Control::kCreateVolume, request));
   run.out += response.volume().id() + "\n";
   return Status::Ok();
 }
@@ -208,8 +208,7 @@ Status ListVolumes(Invocation& run) {
     ShowLocalVolumes(run, form, copies);
     return Status::Ok();
   }
-  SWARM_ASSIGN_OR_RETURN(auto found,
-                         run.client.Call<pb::ListVolumesResponse>("ListVolumes", request));
+  SWARM_ASSIGN_OR_RETURN(auto found, run.client.Call(pb::Control::kListVolumes, request));
   // Scripts get local volumes only if they ask: `volume rm $(volume ls -q)` must delete none.
   Result<std::vector<LocalVolume>> copies = std::vector<LocalVolume>();
   if (form == Form::kText) copies = FindLocalVolumes(run, request.filters());
@@ -319,14 +318,14 @@ Status UpdateVolume(Invocation& run) {
     labels->clear();
     SWARM_RETURN_IF_ERROR(ReadPairs(run, "label", labels));
   }
-  return run.client.Call<pb::UpdateVolumeResponse>("UpdateVolume", request).status();
+  return run.client.Call(pb::Control::kUpdateVolume, request).status();
 }
 
 Status RemoveClusterVolume(Invocation& run, const std::string& text, const pb::Volume& volume) {
   pb::RemoveVolumeRequest request;
   request.set_volume_id(volume.id());
   request.set_force(run.flags.Bool("force"));
-  const Status status = run.client.Call<pb::RemoveVolumeResponse>("RemoveVolume", request).status();
+  const Status status = run.client.Call(pb::Control::kRemoveVolume, request).status();
   if (status.code() == Code::kFailedPrecondition && status.cause() == Cause::kInUse) {
     return {status.code(),
             status.message() +

@@ -9,9 +9,10 @@
 #include <utility>
 
 #include "manager/adapter.h"
+#include "model/service.h"
 #include "output/words.h"
-#include "service_data/labels.h"
 #include "storage/local_volumes.h"
+#include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -28,16 +29,13 @@ Result<std::shared_ptr<const ListVolumeNoticesResponse>> FetchVolumeNotices(
   swarmd::v1::ListVolumeNoticesRequest request;
   for (const pb::Service& service : services) request.add_service_ids(service.id());
   request.set_refresh(refresh);
-  SWARM_ASSIGN_OR_RETURN(const auto answer, client.Begin(LocalVolumesMethod("ListVolumeNotices"),
-                                                         Payload::Of(std::move(request))));
-  if (!answer->Wait(kNoticesTimeout)) return Status(Code::kUnavailable, "no answer");
-  SWARM_ASSIGN_OR_RETURN(const Payload reply, answer->Take());
-  return reply.As<ListVolumeNoticesResponse>();
+  return client.CallWithin(kNoticesTimeout, swarmd::v1::LocalVolumes::kListVolumeNotices,
+                           std::move(request));
 }
 
 bool CanLoseItsVolume(const pb::ServiceSpec& spec) {
-  return !service_data::IsDisposable(spec) && !spec.has_global() && !spec.has_global_job() &&
-         MountsLocalVolume(spec.task());
+  const model::Service service = model::Of(spec);
+  return !service.IsDisposable() && !service.IsGlobal() && MountsLocalVolume(spec.task());
 }
 
 }  // namespace

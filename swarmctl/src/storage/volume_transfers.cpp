@@ -22,6 +22,7 @@
 #include "output/display.h"
 #include "output/words.h"
 #include "storage/archive_output.h"
+#include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -141,8 +142,9 @@ Status ExportVolume(Invocation& run) {
   request.set_name(name);
   request.set_stop(run.flags.Bool("stop"));
   SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "node"));
-  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(LocalVolumesMethod("ExportLocalVolume"),
-                                                          Payload::Of(std::move(request))));
+  SWARM_ASSIGN_OR_RETURN(
+      Answers answers,
+      run.client.Open(swarmd::v1::LocalVolumes::kExportLocalVolume, std::move(request)));
   SWARM_ASSIGN_OR_RETURN(LocalVolume copy,
                          TransferCall(run, name, std::move(answers), &output).Finish());
   SWARM_RETURN_IF_ERROR(output.Commit());
@@ -221,7 +223,7 @@ Status ImportVolume(Invocation& run) {
   if (piece.empty()) return Bad(input.name + " is empty; the volume needs a tar archive");
 
   SWARM_ASSIGN_OR_RETURN(const auto stream,
-                         run.client.OpenStream(LocalVolumesMethod("ImportLocalVolume")));
+                         run.client.OpenStream(swarmd::v1::LocalVolumes::kImportLocalVolume.path));
   TransferCall call(run, name, Answers(stream));
   SWARM_RETURN_IF_ERROR(SendImportRequest(std::move(first), *stream, call));
   for (std::uint64_t sent = 0; !piece.empty();) {
@@ -268,8 +270,9 @@ Status CopyVolume(Invocation& run) {
   request.set_replace(run.flags.Bool("replace"));
   request.set_stop(run.flags.Bool("stop"));
   SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "from"));
-  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(LocalVolumesMethod("CopyLocalVolume"),
-                                                          Payload::Of(std::move(request))));
+  SWARM_ASSIGN_OR_RETURN(
+      Answers answers,
+      run.client.Open(swarmd::v1::LocalVolumes::kCopyLocalVolume, std::move(request)));
   const auto copy = TransferCall(run, run.arguments[0], std::move(answers)).Finish();
   if (IsOutcomeUnknown(copy.status()))
     run.Warn("the copy is either complete or has changed nothing; repeat it with --replace");
@@ -296,8 +299,8 @@ FlagSpec StopUsersFlag() {
 
 Status MoveLocalVolume(Invocation& run, const swarmd::v1::MoveLocalVolumeRequest& request) {
   SWARM_ASSIGN_OR_RETURN(Answers answers,
-                         run.client.Open(LocalVolumesMethod("MoveLocalVolume"),
-                                         Payload::Of(swarmd::v1::MoveLocalVolumeRequest(request))));
+                         run.client.Open(swarmd::v1::LocalVolumes::kMoveLocalVolume,
+                                         swarmd::v1::MoveLocalVolumeRequest(request)));
   const auto copy = TransferCall(run, request.name(), std::move(answers)).Finish();
   if (IsOutcomeUnknown(copy.status())) {
     run.Warn("the move is either complete or has changed nothing; `swarmctl volume inspect " +

@@ -11,6 +11,7 @@
 #include "streams/copy_plan.h"
 #include "streams/tar_files.h"
 #include "streams/task_call.h"
+#include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -43,8 +44,9 @@ class Copy {
     }
     StreamRequest first = FirstRequest();
     first.mutable_copy_in()->set_path(plan.folder);
-    SWARM_ASSIGN_OR_RETURN(const auto call,
-                           TaskCall::Open(run_.client, "CopyIn", std::move(first)));
+    SWARM_ASSIGN_OR_RETURN(
+        const auto call,
+        TaskCall::Open(run_.client, swarmd::v1::TaskStreams::kCopyIn, std::move(first)));
     const auto send = [&] {
       if (source == "-") return call->SendFrom(STDIN_FILENO);
       const auto write = [&](std::string_view block) { return call->SendData(block); };
@@ -121,7 +123,7 @@ class Copy {
   Result<std::unique_ptr<TaskCall>> OpenDownload(const std::string& path) {
     StreamRequest first = FirstRequest();
     first.mutable_copy_out()->set_path(path);
-    return TaskCall::Open(run_.client, "CopyOut", std::move(first));
+    return TaskCall::Open(run_.client, swarmd::v1::TaskStreams::kCopyOut, std::move(first));
   }
 
   Status DownloadArchive(const std::string& path) {
@@ -143,8 +145,9 @@ class Copy {
   Result<CopyEnd> StatRemote(const std::string& path, bool follow) {
     StreamRequest first = FirstRequest();
     first.mutable_stat_path()->set_path(path);
-    SWARM_ASSIGN_OR_RETURN(const auto call,
-                           TaskCall::Open(run_.client, "StatPath", std::move(first)));
+    SWARM_ASSIGN_OR_RETURN(
+        const auto call,
+        TaskCall::Open(run_.client, swarmd::v1::TaskStreams::kStatPath, std::move(first)));
     const auto response = call->Next();
     if (response.status().code() == Code::kNotFound) return CopyEnd{path, PathKind::kAbsent};
     SWARM_RETURN_IF_ERROR(response.status());

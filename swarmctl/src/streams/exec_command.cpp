@@ -14,6 +14,7 @@
 #include "cli/registration.h"
 #include "run.h"
 #include "streams/local_terminal.h"
+#include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::ctl {
 
@@ -66,7 +67,8 @@ Status ExecInTask(Invocation& run, const std::string& task_id, StreamRequest::Ex
     *first.mutable_exec()->mutable_terminal() = LocalTerminalSize();
   }
   run.Flush();
-  SWARM_ASSIGN_OR_RETURN(const auto call, TaskCall::Open(run.client, "Exec", std::move(first)));
+  SWARM_ASSIGN_OR_RETURN(const auto call, TaskCall::Open(run.client, swarmd::v1::TaskStreams::kExec,
+                                                         std::move(first)));
   // Until the command has started, Ctrl-C ends swarmctl, unless `on_delay` handles it.
   while (on_delay && !call->Wait(std::chrono::milliseconds(500))) SWARM_RETURN_IF_ERROR(on_delay());
   SWARM_RETURN_IF_ERROR(call->Next().status());

@@ -21,6 +21,7 @@
 #include "cli/registration.h"
 #include "streams/port_listener.h"
 #include "streams/task_call.h"
+#include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::ctl {
 
@@ -154,7 +155,8 @@ class PortForwarder {
     StreamRequest first;
     first.set_task_id(task_id_);
     first.mutable_forward()->set_port(listener.task_port);
-    SWARM_ASSIGN_OR_RETURN(auto call, TaskCall::Open(run_.client, "Forward", std::move(first)));
+    SWARM_ASSIGN_OR_RETURN(auto call, TaskCall::Open(run_.client, swarmd::v1::TaskStreams::kForward,
+                                                     std::move(first)));
     connections_.emplace_back(std::move(socket), std::move(call), ended_.get());
     return Status::Ok();
   }
@@ -194,7 +196,8 @@ Status CheckMayEnter(Client& client, const pb::Task& task) {
   StreamRequest first;
   first.set_task_id(task.id());
   first.mutable_stat_path()->set_path("/");
-  SWARM_ASSIGN_OR_RETURN(const auto call, TaskCall::Open(client, "StatPath", std::move(first)));
+  SWARM_ASSIGN_OR_RETURN(const auto call, TaskCall::Open(client, swarmd::v1::TaskStreams::kStatPath,
+                                                         std::move(first)));
   const Status answer = call->Next().status();
   call->Cancel();
   return answer.code() == Code::kPermissionDenied ? answer : Status::Ok();

@@ -1,12 +1,9 @@
-#include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -14,6 +11,8 @@
 #include "base/strings.h"
 #include "streams/tar_files.h"
 #include "streams/task_call.h"
+#include "tar/names.h"
+#include "tar/reader.h"
 
 namespace swarm::ctl {
 namespace {
@@ -27,37 +26,21 @@ class Unpacker {
   Status Run() {
     root_.Reset(open(plan_.folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
     if (!root_) return SystemError("cannot copy into " + plan_.folder);
-    archive_read_support_format_tar(tar_.get());
-    if (archive_read_open(tar_.get(), this, nullptr, OnRead, nullptr) != ARCHIVE_OK) {
-      return ArchiveError();
-    }
-    for (;;) {
-      archive_entry* entry = nullptr;
-      const int result = archive_read_next_header(tar_.get(), &entry);
-      if (result == ARCHIVE_EOF) return Status::Ok();
-      // libarchive warns of names that the locale cannot show, but still returns their bytes.
-      if (result != ARCHIVE_OK && result != ARCHIVE_WARN) return ArchiveError();
-      SWARM_RETURN_IF_ERROR(Unpack(entry));
-    }
+    tar_.emplace([this]() -> std::optional<std::string_view> {
+      const auto bytes = read_();
+      read_error_ = bytes.status();
+      return bytes.ok() ? std::optional(*bytes) : std::nullopt;
+    });
+    while (archive_entry* entry = tar_->Next()) SWARM_RETURN_IF_ERROR(Unpack(entry));
+    return tar_->failed() ? ArchiveError() : Status::Ok();
   }
 
  private:
   using Names = std::vector<std::string>;
 
-  static la_ssize_t OnRead(archive*, void* unpacker, const void** data) {
-    auto& self = *static_cast<Unpacker*>(unpacker);
-    const auto bytes = self.read_();
-    self.read_error_ = bytes.status();
-    if (!bytes.ok()) return -1;
-    *data = bytes->data();
-    return static_cast<la_ssize_t>(bytes->size());
-  }
-
   Status ArchiveError() const {
     if (!read_error_.ok()) return read_error_;
-    const char* why = archive_error_string(tar_.get());
-    return {Code::kDataLoss,
-            std::string("cannot unpack what the task has sent: ") + (why ? why : "it is broken")};
+    return {Code::kDataLoss, "cannot unpack what the task has sent: " + tar_->Why("it is broken")};
   }
 
   std::string DisplayPath(const Names& names) const {
@@ -68,9 +51,9 @@ class Unpacker {
   // itself.
   Result<Names> Locate(const char* path) {
     const std::string text = path ? path : "";
-    Names names = base::SplitNonEmpty(text, "/");
-    std::erase(names, ".");
-    bool inside = path != nullptr && std::find(names.begin(), names.end(), "..") == names.end();
+    const auto parts = tar::PartsOf(path, tar::DotDot::kRefuse);
+    Names names = parts.value_or(Names());
+    bool inside = path != nullptr && parts;
     if (inside && !plan_.name.empty()) {
       if (!top_ && !names.empty()) top_ = names[0];
       inside = !names.empty() && names[0] == *top_;
@@ -148,18 +131,12 @@ class Unpacker {
     const bool unnamed = file && ::access(opened.c_str(), F_OK) == 0;
     if (!unnamed) file.Reset(openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (!file) return outcome(false);
-    const void* data = nullptr;
-    std::size_t size = 0;
-    la_int64_t offset = 0;
-    for (;;) {
-      const int result = archive_read_data_block(tar_.get(), &data, &size, &offset);
-      if (result == ARCHIVE_EOF) break;
-      if (result != ARCHIVE_OK) return ArchiveError();
-      if (lseek(file.get(), offset, SEEK_SET) < 0 ||
-          !base::WriteAll(file.get(), {static_cast<const char*>(data), size})) {
+    while (const auto block = tar_->NextBlock()) {
+      if (lseek(file.get(), block->offset, SEEK_SET) < 0 ||
+          !base::WriteAll(file.get(), block->bytes))
         return outcome(false);
-      }
     }
+    if (tar_->failed()) return ArchiveError();
     // Set the size explicitly, because a sparse file may end with a hole.
     if (ftruncate(file.get(), archive_entry_size(entry)) != 0) return outcome(false);
     const timespec times[] = {{0, UTIME_OMIT}, {archive_entry_mtime(entry), 0}};
@@ -176,8 +153,7 @@ class Unpacker {
   base::Fd root_;
   std::optional<std::string> top_;  // the first path component, which all entries share
   Status read_error_;
-  const std::unique_ptr<archive, decltype(&archive_read_free)> tar_{archive_read_new(),
-                                                                    archive_read_free};
+  std::optional<tar::Reader> tar_;
 };
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include "manager/adapter.h"
 #include "manager/resolve.h"
 #include "stacks/short_names.h"
+#include "swarm/method.h"
 #include "wait/observer.h"
 
 namespace swarm::ctl {
@@ -81,11 +82,12 @@ Status SystemError(const std::string& what) {
           what + ": " + base::ToLower(std::generic_category().message(number))};
 }
 
-Result<std::unique_ptr<TaskCall>> TaskCall::Open(Client& client, const std::string& method,
-                                                 StreamRequest first) {
+Result<std::unique_ptr<TaskCall>> TaskCall::Open(
+    Client& client, BidiStreamMethod<StreamRequest, swarmd::v1::TaskStreamResponse> method,
+    StreamRequest first) {
   base::Fd cancelled(eventfd(0, EFD_CLOEXEC));
   if (!cancelled) return SystemError("cannot open a stream");
-  SWARM_ASSIGN_OR_RETURN(auto stream, client.OpenStream("/swarmd.v1.TaskStreams/" + method));
+  SWARM_ASSIGN_OR_RETURN(auto stream, client.OpenStream(method.path));
   stream->Send(Payload::Of(std::move(first)), [](bool) {});
   return std::make_unique<TaskCall>(std::move(stream), std::move(cancelled));
 }

@@ -10,6 +10,7 @@
 #include "base/fd.h"
 #include "cli/command.h"
 #include "manager/client.h"
+#include "swarm/method.h"
 #include "swarmd/v1/task_streams.pb.h"
 
 namespace swarm::ctl {
@@ -28,10 +29,10 @@ Status SystemError(const std::string& what);
 
 class TaskCall {
  public:
-  // Opens the call and sends `first`, without waiting for an answer. `method` is "Exec", for
-  // example.
-  static Result<std::unique_ptr<TaskCall>> Open(Client& client, const std::string& method,
-                                                StreamRequest first);
+  // Opens the call and sends `first`, without waiting for an answer.
+  static Result<std::unique_ptr<TaskCall>> Open(
+      Client& client, BidiStreamMethod<StreamRequest, swarmd::v1::TaskStreamResponse> method,
+      StreamRequest first);
   TaskCall(std::shared_ptr<ClientStream> stream, base::Fd cancelled);
 
   // [the receiving thread] Returns whether Next would return at once, after at most `limit`.

@@ -7,6 +7,8 @@
 #include "cli/errors.h"
 #include "manager/adapter.h"
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
+#include "swarmkit/v1/logbroker.calls.h"
 #include "tasks/log_order.h"
 #include "tasks/task_names.h"
 
@@ -140,7 +142,7 @@ Result<pb::LogSubscriptionOptions> Options(Invocation& run, task_output::LogQuer
 
 // The leader misses only the nodes of tasks that it still has.
 void WarnOfUnsearchedNodes(Invocation& run) {
-  const auto found = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  const auto found = run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
   if (!found.ok()) return;
   std::vector<std::string> names;
   for (const pb::Node& node : found->nodes()) {
@@ -201,7 +203,7 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
   if (trims) order.KeepOnlyLastOfReplica(static_cast<std::size_t>(-(options.tail() + 1)));
   const Duration quiet = trims && !options.follow() ? kMostHistory : kQuiet;
   SWARM_ASSIGN_OR_RETURN(Answers answers,
-                         run.client.Open("Logs/SubscribeLogs", Payload::Of(std::move(request))));
+                         run.client.Open(pb::Logs::kSubscribeLogs, std::move(request)));
   // Who follows wants to see what is new at once, once the history has been shown.
   const bool follow = run.flags.Bool("follow");
   TaskNames names(run.client, selector, follow && style.prefix);

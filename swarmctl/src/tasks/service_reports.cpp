@@ -8,6 +8,8 @@
 #include "output/words.h"
 #include "stacks/cluster_state.h"
 #include "storage/volume_notices.h"
+#include "swarmd/v1/task_lists.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "task_counts/list_view.h"
 #include "task_counts/tally.h"
 #include "volumes/verdicts.h"
@@ -46,7 +48,7 @@ Result<ServiceReports> JudgeHere(Invocation& run, const std::vector<const pb::Se
   }
   SWARM_ASSIGN_OR_RETURN(const auto tasks, ListTasks(run.client, filters));
   KnownObjects known{services, PointersTo(tasks), {}};
-  const auto nodes = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  const auto nodes = run.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
   if (IsUnanswered(nodes.status())) return nodes.status();
   if (nodes.ok()) known.nodes = PointersTo(nodes->nodes());
   return JudgeServices(known, {}, run.environment.now());
@@ -91,7 +93,7 @@ Result<ServiceReports> AskForReports(Invocation& run,
   GetTaskSummaryRequest request;
   request.set_verdicts(true);
   for (const pb::Service* service : services) request.add_service_ids(service->id());
-  const auto summary = run.client.CallService<GetTaskSummaryResponse>(kGetTaskSummary, request);
+  const auto summary = run.client.Call(swarmd::v1::TaskLists::kGetTaskSummary, request);
   if (IsLacking(summary.status())) return JudgeHere(run, services);
   if (!summary.ok()) return summary.status();
   ServiceReports out = JudgeServices({services, {}, {}}, *summary, run.environment.now());

@@ -13,8 +13,6 @@
 
 namespace swarm::ctl {
 
-inline constexpr const char* kGetTaskSummary = "/swarmd.v1.TaskLists/GetTaskSummary";
-
 // In the inherited Verdict, `service` and `task` are null, and only the counts running, wanted and
 // completed are set.
 struct ServiceReport : task_counts::Verdict {

@@ -5,6 +5,7 @@
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/logs.h"
 #include "tasks/task_table.h"
 
@@ -116,7 +117,7 @@ Status RemoveTask(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTask(run.client, id));
     pb::RemoveTaskRequest request;
     request.set_task_id(task.id());
-    SWARM_RETURN_IF_ERROR(run.client.Call<pb::RemoveTaskResponse>("RemoveTask", request).status());
+    SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveTask, request).status());
     run.out += id + "\n";
     return Status::Ok();
   });

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "swarmkit/v1/watch.pb.h"
+#include "swarmkit/v1/watch.calls.h"
 #include "task_output/query.h"
 
 namespace swarm::ctl {
@@ -30,7 +30,7 @@ TaskNames::TaskNames(Client& client, const pb::LogSelector& selector, bool follo
       entry->set_action(pb::WATCH_ACTION_CREATE);
       entry->add_filters()->set_service_id(id);
     }
-    auto answers = client.Open("Watch/Watch", Payload::Of(std::move(request)));
+    auto answers = client.Open(pb::Watch::kWatch, std::move(request));
     if (answers.ok()) created_.emplace(*std::move(answers));
   }
   pb::ListTasksRequest::Filters filters;

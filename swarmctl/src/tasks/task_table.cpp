@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "cli/filters.h"
+#include "conditions/task_status.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
-#include "reasons/node_shutdown.h"
-#include "reasons/reasons.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/task_reason.h"
 
 namespace swarm::ctl {
@@ -135,9 +135,9 @@ std::map<std::string, std::string> ReasonsOf(const std::vector<pb::Task*>& tasks
   for (auto it = tasks.begin(); it != tasks.end(); ++it) {
     const pb::Task& task = **it;
     const pb::TaskState state = task.status().state();
-    using reasons::TaskReason;
-    const TaskReason why = reasons::ReasonOfMessage(task.status().message());
-    if (why == TaskReason::kRestartedLocally || why == TaskReason::kNodeShutDown) {
+    using conditions::TaskReason;
+    const TaskReason why = conditions::ReasonOfMessage(task.status().message());
+    if (why == TaskReason::kRestartedLocally || why == TaskReason::kReboot) {
       note(task, task);
       continue;
     }
@@ -166,7 +166,7 @@ Status ShowTasks(Invocation& run, pb::ListTasksRequest request) {
   States states;
   SWARM_RETURN_IF_ERROR(ReadTaskFilters(run, request.mutable_filters(), &states));
   SWARM_ASSIGN_OR_RETURN(const auto found,
-                         run.client.CallForMany<pb::ListTasksResponse>("ListTasks", request));
+                         run.client.CallForMany(pb::Control::kListTasks, request));
   auto& list = *found->mutable_tasks();
   std::vector<pb::Task*> tasks(list.pointer_begin(), list.pointer_end());
   SortTasks(tasks);

@@ -13,6 +13,5 @@ using rollout::Progress;
 using rollout::RemovedMeanwhile;
 using rollout::Stage;
 using rollout::Tracker;
-using task_counts::IsJob;
 
 }  // namespace swarm::ctl

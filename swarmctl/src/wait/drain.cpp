@@ -11,13 +11,12 @@
 #include <utility>
 #include <vector>
 
+#include "conditions/task_notes.h"
 #include "manager/adapter.h"
 #include "manager/resolve.h"
+#include "model/service.h"
 #include "output/words.h"
-#include "project/labels.h"
 #include "rollout/plan_text.h"
-#include "slots/handover.h"
-#include "slots/overlap.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -46,10 +45,10 @@ Result<std::vector<std::string>> WhyTasksStay(Client& client,
     const auto old = slots.find({next.service_id(), next.slot()});
     const pb::TaskStatus& status = next.status();
     if (old == slots.end() || old->second->id() == next.id() || status.err().empty()) continue;
-    // Skip a replacement that needs its old task's ports, reservations or volumes (kNeedsEndLabel),
+    // Skip a replacement that needs its old task's ports, reservations or volumes,
     // because that old task is about to be stopped.
     if (next.desired_state() > pb::RUNNING ||
-        next.annotations().labels().contains(slots::kNeedsEndLabel)) {
+        !conditions::NoteOf(next.annotations(), conditions::SlotNote::kNeedsEndOf).empty()) {
       continue;
     }
     reasons.try_emplace(next.service_id(),
@@ -123,9 +122,8 @@ void WarnOfDowntime(Invocation& run, const pb::Node& node) {
     if (!service.ok()) continue;
     pb::ServiceSpec spec = service->spec();
     if (!spec.has_replicated() || count < spec.replicated().replicas() ||
-        slots::MovesWithoutGap(spec) ||
-        (slots::KeepsLastReplica(spec, spec.task()) &&
-         CheckLeaderHas(run.client, peers::kHandovers).ok()))
+        model::Of(spec).MovesWithoutGap() ||
+        (model::Of(spec).KeepsLastReplica() && CheckLeaderHas(run.client, peers::kHandovers).ok()))
       continue;
     // A drain replaces all tasks of the node at once, so judge it as an update with unlimited
     // parallelism (0).
@@ -145,7 +143,7 @@ void WarnOfWaitingProjects(Invocation& run, const pb::Node& node) {
   if (!tasks.ok()) return;
   pb::ListTasksRequest::Filters services;
   for (const pb::Task& task : *tasks) {
-    if (task.service_annotations().labels().contains(std::string(project::kNodeLabel)) &&
+    if (model::Of(task).Has(option::kProjectNode) &&
         std::ranges::count(services.service_ids(), task.service_id()) == 0)
       services.add_service_ids(task.service_id());
   }

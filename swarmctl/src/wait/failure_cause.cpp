@@ -10,11 +10,11 @@
 
 #include "base/foreign_texts.h"
 #include "base/strings.h"
+#include "conditions/task_status.h"
 #include "output/words.h"
-#include "reasons/readiness.h"
 #include "service/logins.h"
 #include "stacks/cluster_state.h"
-#include "swarmkit/v1/logbroker.pb.h"
+#include "swarmkit/v1/logbroker.calls.h"
 #include "tasks/service_reports.h"
 #include "tasks/task_reason.h"
 #include "wait/observer.h"
@@ -37,7 +37,7 @@ const Task* TaskToExplain(const Observation& seen, const ServiceReport& report) 
   const auto found = std::ranges::find(seen.tasks, report.task_id, &Task::id);
   if (found == seen.tasks.end()) return nullptr;
   const Task& task = **found;
-  if (reasons::IsUnready(task.status.state, task.status.err) || LacksImage(task)) return &task;
+  if (conditions::IsUnready(task.status.state, task.status.err) || LacksImage(task)) return &task;
   return HasFailed(task) && task.status.state != pb::REJECTED ? &task : nullptr;
 }
 
@@ -47,7 +47,7 @@ std::optional<std::string> LastOutputOf(Client& client, const Task& task) {
   pb::SubscribeLogsRequest request;
   request.mutable_selector()->add_task_ids(task.id);
   request.mutable_options()->set_tail(-kCauseLines - 1);
-  auto answers = client.Open("Logs/SubscribeLogs", Payload::Of(std::move(request)));
+  auto answers = client.Open(pb::Logs::kSubscribeLogs, std::move(request));
   std::string out;
   while (answers.ok() && out.size() < kCauseBytes && answers->Wait(kCauseTimeout)) {
     const Answers::Message next = answers->Next();
@@ -89,7 +89,7 @@ std::string AdviceWithoutLogs(const std::string& service, const Task& task) {
     return "\nhint: check the service's command and entrypoint; the program must be in the image";
   const std::string silent = "\n" + service + " has written no logs";
   if (!foreign::Says(error, foreign::Phrase::kUnhealthy) &&
-      reasons::ReasonOfError(error) != reasons::TaskReason::kUnhealthySinceStart)
+      conditions::ReasonOfError(error) != conditions::TaskReason::kUnhealthySinceStart)
     return silent;
   return silent +
          "\nhint: check the health check's command; if the program starts slowly, give the check a "

@@ -8,7 +8,9 @@
 #include <span>
 #include <utility>
 
+#include "model/service.h"
 #include "slots/standbys.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -29,16 +31,16 @@ bool MayBeOnDownNode(const Task& task) {
   const pb::TaskState state = task.status.state;
   if (task.desired_state > pb::COMPLETE) return state <= pb::RUNNING;
   if (task.desired_state == pb::COMPLETE)
-    return state == pb::RUNNING && slots::NeverRestarts(*task.spec);
+    return state == pb::RUNNING && model::RestartOf(*task.spec).never();
   if (task.desired_state != pb::RUNNING) return slots::IsStandby(task);
   return slots::IsStandby(task) || (task.slot == 0 && state == pb::STARTING) ||
-         (state == pb::RUNNING && slots::LimitsRestarts(*task.spec));
+         (state == pb::RUNNING && model::RestartOf(*task.spec).limited());
 }
 
 // The list of nodes is long, so it is fetched only if it can change the verdict.
 bool DependsOnNodes(const Observation& seen) {
   const pb::ServiceSpec& spec = seen.service.spec();
-  const bool per_node = spec.has_global() || spec.has_global_job();
+  const bool per_node = model::Of(spec).IsGlobal();
   return std::ranges::any_of(seen.tasks, [&](const TaskPtr& task) {
     // A task with older constraints is up to date as long as its node meets the current
     // constraints.
@@ -60,8 +62,7 @@ Status ObserveBatch(Client& client, std::span<const std::string> ids,
     request.mutable_filters()->add_id_prefixes(id);
     filters.add_service_ids(id);
   }
-  SWARM_ASSIGN_OR_RETURN(auto found,
-                         client.Call<pb::ListServicesResponse>("ListServices", request));
+  SWARM_ASSIGN_OR_RETURN(auto found, client.Call(pb::Control::kListServices, request));
   for (pb::Service& service : *found.mutable_services()) {
     Observation& seen = (*out)[service.id()];
     seen.service = std::move(service);
@@ -78,7 +79,7 @@ Status ObserveBatch(Client& client, std::span<const std::string> ids,
 
 Result<task_counts::Nodes> AllNodes(Client& client) {
   SWARM_ASSIGN_OR_RETURN(const auto listed,
-                         client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+                         client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
   task_counts::Nodes out;
   for (const pb::Node& node : listed.nodes()) out[node.id()] = std::make_shared<pb::Node>(node);
   return out;
@@ -161,7 +162,7 @@ Status Observer::AskForAll() {
   if (!removed_) {
     pb::GetServiceRequest get;
     get.set_service_id(id_);
-    SWARM_ASSIGN_OR_RETURN(auto got, client_.Call<pb::GetServiceResponse>("GetService", get));
+    SWARM_ASSIGN_OR_RETURN(auto got, client_.Call(pb::Control::kGetService, get));
     seen_.service = std::move(*got.mutable_service());
   }
   pb::ListTasksRequest::Filters filters;

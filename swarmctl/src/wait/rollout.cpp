@@ -15,6 +15,7 @@
 #include "manager/releases.h"
 #include "output/display.h"
 #include "rollout/rollout.h"
+#include "swarmd/v1/releases.calls.h"
 #include "wait/failure_cause.h"
 #include "wait/observer.h"
 #include "wait/pacer.h"
@@ -186,23 +187,22 @@ Result<RolloutProgress> NextProgress(Invocation& run, Pacer& pacer,
   constexpr Duration kAnswerTimeout = std::chrono::seconds(30);
   const SteadyTime end = run.environment.steady() + kAnswerTimeout;
   SWARM_ASSIGN_OR_RETURN(const auto answer,
-                         run.client.Begin(ReleasesMethod("WatchRelease"),
-                                          Payload::Of(swarmd::v1::WatchReleaseRequest(request))));
+                         run.client.Begin(swarmd::v1::Releases::kWatchRelease, request));
   do {
     SWARM_RETURN_IF_ERROR(pacer.Begin());
     if (run.environment.steady() > end)
       return Status(Code::kUnavailable, "the manager does not answer");
   } while (!answer->Wait(kPollInterval));
-  const Result<Payload> reply = answer->Take();
+  const auto reply = answer->Take();
   if (rollout::IsUnanswered(reply.status()))
     return Status(Code::kUnavailable, reply.status().message(), reply.status().cause());
-  const Status status = ExplainLack(run.client, ReleasesMethod("WatchRelease"), reply.status());
+  const Status status =
+      ExplainLack(run.client, swarmd::v1::Releases::kWatchRelease.path, reply.status());
   // A Docker Engine has won an election. The next swarmd leader resumes the release.
   if (IsLacking(status) && !request.id().empty())
     return Status(Code::kUnavailable, "the release is paused, because the leader cannot run it");
   SWARM_RETURN_IF_ERROR(status);
-  SWARM_ASSIGN_OR_RETURN(const auto progress, reply->As<RolloutProgress>());
-  return *progress;
+  return **reply;
 }
 
 }  // namespace

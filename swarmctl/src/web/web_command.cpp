@@ -9,7 +9,7 @@
 #include "base/strings.h"
 #include "cli/registration.h"
 #include "manager/adapter.h"
-#include "swarmd/v1/webview.pb.h"
+#include "swarmd/v1/webview.calls.h"
 #include "web/page_tunnel.h"
 
 namespace swarm::ctl {
@@ -39,8 +39,7 @@ Result<GetLinkResponse> AskForLink(Invocation& run, std::string* manager) {
   const bool several = IsRemoteAddress(*manager) && addresses.size() > 1;
   Client client([&] { return several ? ConnectToAny(addresses, connect) : connect(*manager); },
                 {.timeout = run.client.TimeLeft(), .clock = run.environment.steady});
-  auto link = client.CallService<GetLinkResponse>("/swarmd.v1.WebView/GetLink",
-                                                  swarmd::v1::GetLinkRequest());
+  auto link = client.Call(swarmd::v1::WebView::kGetLink, swarmd::v1::GetLinkRequest());
   if (IsLacking(link.status())) {
     return Status(Code::kFailedPrecondition,
                   "this manager has no web view\nhint: add `{use: webview, listen: "

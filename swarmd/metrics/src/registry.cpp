@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "text/utf8.h"
+#include "gotext/runes.h"
 
 namespace swarm::metrics {
 namespace {
@@ -18,7 +18,7 @@ using prometheus::MetricType;
 bool IsValidMetricName(const MetricName& name) {
   return prometheus::CheckMetricName(name.name) &&
          std::all_of(name.labels.begin(), name.labels.end(), [](const auto& label) {
-           return prometheus::CheckLabelName(label.first) && text::IsUtf8(label.second);
+           return prometheus::CheckLabelName(label.first) && gotext::IsUtf8(label.second);
          });
 }
 

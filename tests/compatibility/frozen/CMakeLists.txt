@@ -2,7 +2,7 @@
 add_executable(describe_interfaces describe/audit.cpp describe/configuration.cpp describe/docker_api.cpp
   describe/main.cpp describe/protocol.cpp describe/rights.cpp describe/swarmctl.cpp)
 target_link_libraries(describe_interfaces PRIVATE
-  access_lib audit_lib dockerapi_lib swarm_core_internal swarm_ctl swarm_fakes swarm_warnings)
+  access_lib audit_lib dockerapi_lib swarm_core_internal swarm_standard swarm_ctl swarm_fakes swarm_warnings)
 set_target_properties(describe_interfaces PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
 swarm_needed_by_unit_suites(describe_interfaces)
 

@@ -10,10 +10,10 @@
 #include <future>
 #include <map>
 
+#include "conditions/cluster_notes.h"
 #include "log_keys.h"
 #include "mesh/ports.h"
 #include "migration.h"
-#include "peers/previous_release.h"
 #include "pki/text_keys.h"
 #include "raft_consensus.h"
 #include "runtime/production.h"
@@ -154,7 +154,7 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
   ASSERT_TRUE(objects.ok()) << objects.status();
   ASSERT_EQ(objects->clusters_size(), 1);
   // None of these clusters ran processes, so the migration changes no service and no task.
-  EXPECT_TRUE(peers::IsMarked(objects->clusters(0)));
+  EXPECT_TRUE(conditions::IsMigrated(objects->clusters(0)));
   const auto lenient = [](const pb::Resource& one) {
     return one.kind() == "swarmd.lenient-writer";
   };

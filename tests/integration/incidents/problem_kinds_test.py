@@ -77,7 +77,7 @@ def product_sources():
 
 
 def kinds_in_the_product():
-    names = (ROOT / "lib/node/conditions/include/conditions/names.h").read_text()
+    names = (ROOT / "lib/model/conditions/include/conditions/names.h").read_text()
     kinds = {"node/" + name for name in re.findall(r'string_view k\w+ = "([\w-]+)"', names)}
     for _, text in product_sources():
         for first, last in re.findall(r'ProblemKey\(\s*"(\w+)",[^,]+,\s*"([\w-]+)"', text):

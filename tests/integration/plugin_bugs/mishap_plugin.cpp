@@ -37,11 +37,18 @@ std::string BugIn(std::string_view place) {
   return deeper == 0 ? 0 : Recurse(&deeper) + deeper;
 }
 
+[[gnu::noinline]] void Throw(std::string_view place) {
+  throw std::runtime_error("a bug in " + std::string(place));
+}
+
+void ThrowInNoexcept(std::string_view place) noexcept { Throw(place); }
+
 // Triggers the chosen bug if it is for this place. The bugs "blocks" and "spins" last until the
 // file changes, and "hangs" lasts forever.
 void TriggerBugIn(std::string_view place) {
   const std::string bug = BugIn(place);
-  if (bug == "throws") throw std::runtime_error("a bug in " + std::string(place));
+  if (bug == "throws") Throw(place);
+  if (bug == "terminates") ThrowInNoexcept(place);
   if (bug == "crashes") std::raise(SIGSEGV);
   if (const volatile int depth = 1; bug == "overflows") Recurse(&depth);
   while (bug == "hangs" || BugIn(place) == "blocks") poll(nullptr, 0, 50);
@@ -54,7 +61,14 @@ class Logic final : public ComponentLogic {
       : context_(context), own_node_(FindGateway(context.host())->OpenChannel()) {}
 
   void Begin(const ViewPtr& view) override { Act(*view); }
-  void OnCommit(const Commit& /*commit*/) override { Act(*context_.Read()); }
+  void OnCommit(const Commit& /*commit*/) override {
+    const ViewPtr view = context_.Read();
+    (void)view->FindMessages(Table::kService, By::All(), [](const MessagePtr& /*service*/) {
+      TriggerBugIn("visitor");
+      return false;
+    });
+    Act(*view);
+  }
 
  private:
   // Removes the service `by-transaction` in a transaction, and `by-call` by a call to its node.
@@ -87,21 +101,19 @@ Result<std::unique_ptr<Instance>> CreateComponent(InstanceContext& host) {
 }
 
 struct SecretsGuard final : CallFilter {
-  bool Wants(std::string_view method) const noexcept override {
-    return method.ends_with("/ListSecrets");
-  }
+  bool Wants(std::string_view method) const override { return method.ends_with("/ListSecrets"); }
   void Unary(CallContextPtr context, Payload request, UnaryReply reply,
-             std::shared_ptr<UnaryHandler> next) noexcept override {
+             std::shared_ptr<UnaryHandler> next) override {
     TriggerBugIn("filter");
     next->Handle(std::move(context), std::move(request), std::move(reply));
   }
-  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override {
+  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) override {
     next->Open(std::move(stream));
   }
 };
 
 struct Receivers final : UnaryHandler {
-  void Handle(CallContextPtr /*context*/, Payload /*request*/, UnaryReply reply) noexcept override {
+  void Handle(CallContextPtr /*context*/, Payload /*request*/, UnaryReply reply) override {
     TriggerBugIn("handler");
     reply(Payload());
   }
@@ -116,7 +128,7 @@ class Server final : public Provides<void> {
   }
   explicit Server(Router& router) : router_(router) {}
 
-  void Start(Function<void(Status)> done) noexcept override {
+  void Start(Function<void(Status)> done) override {
     TriggerBugIn("start");
     const auto logs = [](const ServerStreamPtr& stream, const auto& /*request*/) {
       TriggerBugIn("stream");
@@ -132,7 +144,7 @@ class Server final : public Provides<void> {
                         .value());
     done(Status::Ok());
   }
-  void Stop(Function<void()> done) noexcept override {
+  void Stop(Function<void()> done) override {
     TriggerBugIn("stop");
     held_.clear();
     done();
@@ -148,8 +160,8 @@ struct Plain : Provides<Role> {
   static Result<std::unique_ptr<Self>> Create(InstanceContext& /*host*/) {
     return std::make_unique<Self>();
   }
-  void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
-  void Stop(Function<void()> done) noexcept override { done(); }
+  void Start(Function<void(Status)> done) override { done(Status::Ok()); }
+  void Stop(Function<void()> done) override { done(); }
 
  private:
   Plain() = default;
@@ -157,14 +169,14 @@ struct Plain : Provides<Role> {
 };
 
 struct Policy final : Plain<Admission, Policy> {
-  Status Check(const ServiceRequest& /*request*/) noexcept override {
+  Status Check(const ServiceRequest& /*request*/) override {
     TriggerBugIn("admission");
     return Status::Ok();
   }
 };
 
 struct Labels final : Plain<KnownLabels, Labels> {
-  std::vector<KnownLabel> List() const noexcept override {
+  std::vector<KnownLabel> List() const override {
     TriggerBugIn("labels");
     return {};
   }
@@ -172,33 +184,32 @@ struct Labels final : Plain<KnownLabels, Labels> {
 
 struct Filter final : Plain<PlacementFilter, Filter> {
   struct AnyNode final : NodeJudge {
-    std::string_view reason() const noexcept override { return "never"; }
-    Fit Judge(const NodeFacts& /*node*/) noexcept override {
+    std::string_view reason() const override { return "never"; }
+    Fit Judge(const NodeFacts& /*node*/) override {
       TriggerBugIn("judge");
       return Fit::kYes;
     }
   };
-  std::string_view name() const noexcept override { return "mishap"; }
-  Result<std::unique_ptr<NodeJudge>> JudgeFor(const Task& /*task*/) noexcept override {
+  std::string_view name() const override { return "mishap"; }
+  Result<std::unique_ptr<NodeJudge>> JudgeFor(const Task& /*task*/) override {
     TriggerBugIn("placement");
     return std::unique_ptr<NodeJudge>(std::make_unique<AnyNode>());
   }
 };
 
 struct Ranking final : Plain<PlacementRanking, Ranking> {
-  std::string_view name() const noexcept override { return "emptiest"; }
-  double CostOf(const NodeFacts& node) noexcept override {
+  std::string_view name() const override { return "emptiest"; }
+  double CostOf(const NodeFacts& node) override {
     TriggerBugIn("ranking");
     return node.task_count();
   }
 };
 
 struct Duty final : Plain<WorkerDuty, Duty> {
-  void BeginDuty(const NodeInfo& /*node*/,
-                 std::shared_ptr<ManagerSource> /*managers*/) noexcept override {
+  void BeginDuty(const NodeInfo& /*node*/, std::shared_ptr<ManagerSource> /*managers*/) override {
     TriggerBugIn("duty");
   }
-  void EndDuty(Function<void()> done) noexcept override { done(); }
+  void EndDuty(Function<void()> done) override { done(); }
 };
 
 Result<std::unique_ptr<Instance>> CreateCheck(InstanceContext& /*host*/) {

@@ -129,7 +129,7 @@ class ExceptionsTest(Rig):
             until(lambda: re.search("automation:mishap +RemoveService", self.ctl("service", "history", name)))
         # The same bytes, as after `cp`, which truncates the file first.
         shutil.copyfile(BIN.parent / self.folder / "libswarm_mishap.so", "mine/libswarm_mishap.so")
-        for place in "transaction", "filter", "admission", "start":
+        for place in "transaction", "visitor", "filter", "admission", "start":
             self.try_bug(place, "throws")
 
         self.plant("check", "crashes")
@@ -178,20 +178,21 @@ class SpinsTest(OnOneCore):
 
 
 class CrashesTest(OnOneCore):
-    def await_crash(self, number, signal="SIGSEGV"):
+    def await_crash(self, number, cause):
         self.assertLess(self.nodes[number].wait(120), 0)
         *_, frame, last = self.log(number).splitlines()
         self.assertIn("backtrace: ", frame)
-        self.assertIn(f"swarmd has crashed in the plugin mishap: {signal}", last)
+        self.assertIn(f"swarmd has crashed in the plugin mishap: {cause}", last)
 
     def test(self):
         self.make_cluster(1)
-        for place, bug in [(place, "crashes") for place in AT_WORK + AT_START] + [("handler", "overflows")]:
+        rarer = [("handler", "overflows"), ("admission", "terminates")]
+        for place, bug in [(place, "crashes") for place in AT_WORK + AT_START] + rarer:
             self.plant(place, bug)
             self.restart(1) if place in AT_START else self.provoke(place)
-            self.await_crash(1)
+            self.await_crash(1, "exception std::runtime_error" if bug == "terminates" else "SIGSEGV")
             Path("bug").unlink()
-            if bug == "overflows":
+            if bug != "crashes":
                 self.restart(1)
                 self.await_problem("has crashed swarmd")
             Path("n1/optional-plugins/mishap.crashes").unlink()

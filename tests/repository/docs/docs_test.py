@@ -9,13 +9,10 @@ from pathlib import Path
 from urllib.parse import unquote
 
 ROOT = Path(__file__).resolve().parents[3]
-PRODUCT = ("client", "core", "lib", "plugins", "swarmctl", "swarmd")
-LABEL = r"swarm\.[a-z][a-z0-9.-]*"
-LABEL_TABLE = ROOT / "lib/model/spec/src/label_table.cpp"
 VERSION = r"\d+\.\d+\.\d+"
 PATH = r"([\w.-]+/)+([A-Za-z][\w.-]*)?|[\w-]+\.(cpp|h|md|proto|py|txt)"
-GENERATED_PAGES = ("commands.md", "settings.md")
-REFERENCE_WORDS = 59_500
+GENERATED_PAGES = ("commands.md", "labels.md", "settings.md")
+REFERENCE_WORDS = 58_500
 
 
 def files(top: Path, suffixes: tuple[str, ...], without: tuple[str, ...] = ()) -> Iterator[Path]:
@@ -82,31 +79,6 @@ def missing_paths(text: str) -> list[str]:
     return [word for word in words
             if re.fullmatch(PATH, word) and not re.search(r"^build/|fingerprint.h|/[A-Z]+(/|$)", word)
             and f"/{word.rstrip('/')}/" not in known]
-
-
-def labels_in(source: str) -> set[str]:
-    """Returns the string literals that are a label, or the prefix of a family of labels."""
-    return set(re.findall(f'"({LABEL})["=]', re.sub(r"(?m)^ *//.*", "", source)))
-
-
-def members_in(source: str) -> set[str]:
-    """Returns the names that a component asks automation::Labels for, which lack the family's prefix."""
-    call = r"labels_?\.(?:Text|Choice|Flag|Count|Time|Number)\(|>\(labels,"
-    return set(re.findall(rf'(?:{call})\s*"([a-z-]*)"', source))
-
-
-def labels_of_the_product() -> set[str]:
-    found: set[str] = set()
-    for part in PRODUCT:
-        for folder in [ROOT / part] if part != "plugins" else (ROOT / part).iterdir():
-            source = "".join(file.read_text(encoding="utf-8")
-                             for file in files(folder, (".cpp", ".h"), without=("tests",))
-                             if file != LABEL_TABLE)
-            found |= labels_in(source)
-            if prefix := re.search(f'kPrefix = "({LABEL})"', source):
-                found.remove(prefix[1])
-                found |= {f"{prefix[1]}.{name}".rstrip(".") for name in members_in(source)}
-    return found
 
 
 def unlinked_pages(index: Path, folder: str) -> set[str]:
@@ -193,36 +165,6 @@ class DocsTest(unittest.TestCase):
             cells = "".join(matches(r"^\|[^|]*", f"{folder}/README.md"))
             self.assertEqual(entries, set(re.findall(r"`([^`/]+)/?`", cells)),
                              f"{folder}/README.md needs one row for each entry of its folder")
-
-    def test_the_page_lists_every_label(self) -> None:
-        page = (ROOT / "docs/reference/labels.md").read_text(encoding="utf-8")
-        cells = "".join(re.findall(r"^\|[^|]*", page, re.MULTILINE))
-        listed = set(re.findall(f"`({LABEL})`", cells))
-        used = labels_of_the_product()
-        self.assertLessEqual({"swarm.executor", "swarm.schedule.zone", "swarm.autoscale.min"}, used)
-        # The sources complete a literal such as "swarm.allow." while they run.
-        for prefix in [label for label in used if label.endswith(".")]:
-            if members := {label for label in listed if label.startswith(prefix)}:
-                used = used - {prefix} | members
-        self.assertEqual(used, listed, "docs/reference/labels.md needs one row for each label of the sources")
-
-    def test_the_table_of_labels_agrees_with_the_page(self) -> None:
-        table = re.findall(r'\{"(swarm\.[^"]+)"(.*)\},', LABEL_TABLE.read_text(encoding="utf-8"))
-        page = (ROOT / "docs/reference/labels.md").read_text(encoding="utf-8")
-        for text, by_users in zip(page.split("## Written by swarmd"), (True, False)):
-            cells = "".join(re.findall(r"^\|[^|]*", text, re.MULTILINE))
-            listed = set(re.findall(r"`(swarm\.[^`]+)`", cells))
-            keys = {key for key, rest in table if ("kValue" in rest or "kFlag" in rest) == by_users}
-            if not by_users:
-                listed.remove("swarm.volumes")  # Users set it on services.
-            families = [key for key in keys if key.endswith((".", ":"))]
-            listed = {next((key for key in families if label.startswith(key)), label) for label in listed}
-            if not by_users:
-                keys &= listed  # The table may also know what other releases write.
-            self.assertEqual(keys, listed, f"{LABEL_TABLE.name} needs a row for each label of the page")
-        for key, rest in table:
-            for plugin in re.findall(r'"(.+)"', rest):
-                self.assertRegex(page, rf"(?m)^\|[^|]*`{re.escape(key)}(NAME)?`.*\b{plugin}\b")
 
 
 if __name__ == "__main__":

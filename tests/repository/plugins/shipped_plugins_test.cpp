@@ -12,6 +12,7 @@
 #include "config/config.h"
 #include "host/host.h"
 #include "host/registry.h"
+#include "standard/standard_set.h"
 
 namespace swarm {
 namespace {
@@ -71,6 +72,16 @@ class ShippedPluginsTest : public testing::Test {
     };
   }
 
+  // Returns the plugins that a file gives on a machine where `use: auto` stands for `chosen`.
+  std::vector<host::ConfiguredPlugin> Configure(const std::string& plugins,
+                                                const std::string& chosen = "oci") {
+    config::LoadResult loaded =
+        config::Load("plugins: {" + plugins + "}", "f.yaml", {}, Finder(),
+                     standard::Plugins([&](const std::string&, bool) { return chosen; }));
+    EXPECT_THAT(loaded.errors, IsEmpty());
+    return std::move(loaded.config.plugins);
+  }
+
   std::vector<std::string> folders_;
   host::PluginRegistry registry_;
 };
@@ -123,20 +134,55 @@ TEST_F(ShippedPluginsTest, EachSettingHasASentenceOfHelp) {
 
 TEST_F(ShippedPluginsTest, BuiltInConfigurationFitsTogether) {
   All();
-  const config::LoadResult loaded = config::Load("", "built-in", {}, Finder());
+  const config::LoadResult loaded = config::Load("", "built-in", {}, Finder(), standard::Plugins());
   EXPECT_THAT(loaded.errors, IsEmpty());
   EXPECT_THAT(host::CheckPlugins(loaded.config.plugins), IsEmpty());
 }
 
 TEST_F(ShippedPluginsTest, PrintedDefaultLoadsToTheBuiltInConfiguration) {
-  const Result<std::string> printed = config::PrintDefault(Finder(), All());
+  const Result<std::string> printed = config::PrintDefault(Finder(), standard::Plugins(), All());
   ASSERT_TRUE(printed.ok()) << printed.status();
-  const config::LoadResult again = config::Load(*printed, "printed", {}, Finder());
+  const config::LoadResult again =
+      config::Load(*printed, "printed", {}, Finder(), standard::Plugins());
   EXPECT_THAT(again.errors, IsEmpty()) << *printed;
-  const config::LoadResult built_in = config::Load("version: 2", "built-in", {}, Finder());
+  const config::LoadResult built_in =
+      config::Load("version: 2", "built-in", {}, Finder(), standard::Plugins());
   ASSERT_EQ(again.config.plugins.size(), built_in.config.plugins.size());
   for (std::size_t i = 0; i < built_in.config.plugins.size(); ++i)
     EXPECT_EQ(again.config.plugins[i].name, built_in.config.plugins[i].name);
+}
+
+TEST_F(ShippedPluginsTest, ANodeThatRanProcessesKeepsItsDefaultExecutor) {
+  const auto default_for = [this](const std::string& chosen) {
+    const auto plugins = Configure("executor: [{use: sim}, {use: defaults}]", chosen);
+    return std::ranges::find_if(plugins, &host::ConfiguredPlugin::is_default)->name;
+  };
+  EXPECT_EQ(default_for("oci"), "oci");
+  EXPECT_EQ(default_for("docker"), "docker");
+  EXPECT_EQ(default_for("process"), "sim");
+}
+
+TEST_F(ShippedPluginsTest, OciBringsItsImages) {
+  for (const char* text : {"", "components: ", "components: []"})
+    EXPECT_EQ(std::ranges::count(Configure(text), "images", &host::ConfiguredPlugin::name), 1)
+        << text;
+}
+
+TEST_F(ShippedPluginsTest, DockerApiGetsTheEngineOfTheExecutor) {
+  const auto engine = [this](const std::string& executor, const std::string& api) {
+    const auto plugins =
+        Configure("executor: [{use: " + executor + "}], control: [{use: dockerapi" + api + "}]");
+    return std::ranges::find(plugins, "dockerapi", &host::ConfiguredPlugin::name)
+        ->settings.GetString("engine");
+  };
+  const std::string docker = "docker, engine: 'unix:///a'";
+  EXPECT_EQ(engine(docker, ""), "unix:///a");
+  EXPECT_EQ(engine(docker, ", engine: auto"), "unix:///a");
+  EXPECT_EQ(engine("docker", ""), "unix:///var/run/docker.sock");
+  EXPECT_EQ(engine(docker, ", engine: ''"), "");
+  EXPECT_EQ(engine(docker, ", engine: 'unix:///b'"), "unix:///b");
+  EXPECT_EQ(engine("docker, engine: 'tcp://far:2376'", ""), "auto");
+  EXPECT_EQ(engine("process", ""), "auto");
 }
 
 // A shipped `x` would hide a user's `consensus-x`, which `consensus: {use: x}` names.

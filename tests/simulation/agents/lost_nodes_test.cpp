@@ -5,7 +5,7 @@
 #include <set>
 
 #include "agents_fixture.h"
-#include "conditions/labels.h"
+#include "conditions/faults.h"
 #include "slots/standbys.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_orchestrator, swarm_plugin_allocator,

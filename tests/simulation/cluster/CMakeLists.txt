@@ -5,5 +5,5 @@ foreach(plugin raft store proxy_raft dispatcher orchestrator scheduler allocator
 endforeach()
 swarm_add_test(cluster_simulation_test LABEL simulation TIMEOUT 1800
   SOURCES cluster.cpp cluster_simulation_test.cpp memory.cpp stored_extremes_test.cpp
-  LINK swarm_core_internal ${descriptors} swarm_spec swarm_test_extremes)
+  LINK swarm_core_internal swarm_standard ${descriptors} swarm_spec swarm_test_extremes)
 swarm_long_cases(cluster_simulation_test WHOLE StoredExtremesTest.*)

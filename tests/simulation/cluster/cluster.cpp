@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "memory.h"
+#include "standard/standard_set.h"
 #include "swarm/proxy.h"
 #include "tagged_files.h"
 
@@ -99,10 +100,12 @@ class SilentEvents final : public AgentEvents {
 
 std::vector<host::ConfiguredPlugin> Plugins(host::PluginRegistry& registry, const std::string& yaml,
                                             const std::vector<std::string>& sections) {
-  auto loaded = config::Load(yaml, "cluster.yaml", {},
-                             [&](std::string_view name, const std::vector<std::string>& path) {
-                               return registry.Load(name, path);
-                             });
+  auto loaded = config::Load(
+      yaml, "cluster.yaml", {},
+      [&](std::string_view name, const std::vector<std::string>& path) {
+        return registry.Load(name, path);
+      },
+      standard::Plugins());
   for (const auto& error : loaded.errors) ADD_FAILURE() << error;
   std::erase_if(loaded.config.plugins, [&](const host::ConfiguredPlugin& p) {
     return std::find(sections.begin(), sections.end(), p.section) == sections.end();

@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "config/config.h"
+#include "standard/standard_set.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_raft, swarm_plugin_store,
     swarm_plugin_proxy_raft, swarm_plugin_dispatcher, swarm_plugin_ca, swarm_plugin_agent,
@@ -104,10 +105,12 @@ void Nodes::StartProcess(int at) {
   VirtualMachine& here = machine(at);
   const std::string text =
       kPlugins + more_components_ + "]\n  executor: [{use: " + executor_ + ", default: true}]\n";
-  auto loaded = config::Load(text, NameOf(at) + ".yaml", {},
-                             [this](std::string_view name, const std::vector<std::string>& path) {
-                               return registry_.Load(name, path);
-                             });
+  auto loaded = config::Load(
+      text, NameOf(at) + ".yaml", {},
+      [this](std::string_view name, const std::vector<std::string>& path) {
+        return registry_.Load(name, path);
+      },
+      standard::Plugins());
   for (const std::string& error : loaded.errors) ADD_FAILURE() << error;
   config::NodeConfig& config = loaded.config;
   config.node.hostname = NameOf(at);

@@ -8,11 +8,11 @@
 #include <set>
 
 #include "components.h"
+#include "conditions/node_status.h"
+#include "conditions/task_status.h"
 #include "fakes/world.h"
 #include "invariants.h"
-#include "reasons/node_shutdown.h"
 #include "runs.h"
-#include "slots/standbys.h"
 
 namespace swarm::test {
 namespace {
@@ -130,7 +130,7 @@ class Chaos {
       if (i == spared) continue;
       world_.EditNode("n" + std::to_string(i), [](pb::Node& node) {
         node.mutable_status()->set_state(pb::NodeStatus::DOWN);
-        node.mutable_status()->set_message(std::string(reasons::kMassLossSuffix));
+        node.mutable_status()->set_message(conditions::TextOf(conditions::NodeReason::kMassLoss));
       });
     }
   }
@@ -139,7 +139,7 @@ class Chaos {
     if (running.empty()) return;
     world_.EditTask(running[Draw(running.size())]->id, [](Task& task) {
       task.status.state = pb::SHUTDOWN;
-      task.status.message = reasons::kNodeShutDownMessage;
+      task.status.message = conditions::TextOf(conditions::TaskReason::kReboot);
     });
   }
   void Act() {
@@ -160,7 +160,8 @@ class Chaos {
         // A silent node keeps its tasks, unlike one that has shut down.
         return EditAnyNode([silent = Draw(2) == 0](pb::Node& n) {
           n.mutable_status()->set_state(pb::NodeStatus::DOWN);
-          n.mutable_status()->set_message(std::string(silent ? reasons::kSilenceSuffix : ""));
+          n.mutable_status()->set_message(
+              std::string(silent ? conditions::TextOf(conditions::NodeReason::kSilent) : ""));
         });
       case 4:
       case 5:

@@ -489,8 +489,7 @@ TEST_P(BlockedDrainTest, EndsByForce) {
   RunWithLeaderChanges([](HandoverCluster& site) {
     Drain(site);
     site.world.EditNode("n1", [](pb::Node& node) {
-      (*node.mutable_spec()->mutable_annotations()->mutable_labels())[slots::kDrainLabel] =
-          slots::kForcedDrain;
+      (*node.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.drain"] = "force";
     });
     site.Pass(1s);
     EXPECT_EQ(site.Serving(), "");

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "components.h"
-#include "reasons/node_shutdown.h"
-#include "slots/standbys.h"
+#include "conditions/node_status.h"
+#include "conditions/task_status.h"
 
 namespace swarm::test {
 namespace {
@@ -42,7 +42,7 @@ class NodeLossTest : public testing::TestWithParam<bool> {
     Pass();
   }
   void MarkDownInMassLoss(const std::string& id) {
-    SetStatus(id, pb::NodeStatus::DOWN, reasons::kMassLossSuffix);
+    SetStatus(id, pb::NodeStatus::DOWN, conditions::TextOf(conditions::NodeReason::kMassLoss));
   }
   void AddOnSubnet(const std::string& subnet) {
     world_.Write([&](Transaction& tx) {
@@ -73,7 +73,7 @@ class NodeLossTest : public testing::TestWithParam<bool> {
   void EndTaskByNodeShutdown() {
     world_.EditTask(world_.Wanted("web").at(0)->id, [](Task& task) {
       task.status.state = pb::SHUTDOWN;
-      task.status.message = reasons::kNodeShutDownMessage;
+      task.status.message = conditions::TextOf(conditions::TaskReason::kReboot);
     });
     world_.sim().RunFor(1s);
   }

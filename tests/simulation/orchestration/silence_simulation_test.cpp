@@ -7,8 +7,9 @@
 #include <set>
 
 #include "components.h"
+#include "conditions/node_status.h"
+#include "conditions/task_status.h"
 #include "invariants.h"
-#include "reasons/node_shutdown.h"
 #include "runs.h"
 #include "slots/standbys.h"
 #include "task_counts/spread_warning.h"
@@ -51,7 +52,8 @@ class SilenceWorld : public fakes::World {
     sim().Settle();
     StartComponents(*this);
   }
-  void MakeUnreachable(const std::string& id, std::string_view why = reasons::kSilenceSuffix) {
+  void MakeUnreachable(const std::string& id,
+                       std::string_view why = conditions::TextOf(conditions::NodeReason::kSilent)) {
     EditNode(id, [why](pb::Node& node) {
       node.mutable_status()->set_state(pb::NodeStatus::DOWN);
       node.mutable_status()->set_message(std::string(why));
@@ -74,7 +76,7 @@ class SilenceWorld : public fakes::World {
   void EndTaskByNodeShutdown(const std::string& task_id) {
     EditTask(task_id, [](Task& task) {
       task.status.state = pb::SHUTDOWN;
-      task.status.message = reasons::kNodeShutDownMessage;
+      task.status.message = conditions::TextOf(conditions::TaskReason::kReboot);
     });
   }
   std::set<std::string> Ids(const std::string& service_id) {
@@ -150,7 +152,8 @@ void Flap(SilenceWorld& world) {
   if (action < 2) {
     world.MakeUnreachable(node);
   } else if (action == 2) {
-    for (const char* id : {"n1", "n2"}) world.MakeUnreachable(id, reasons::kMassLossSuffix);
+    for (const char* id : {"n1", "n2"})
+      world.MakeUnreachable(id, conditions::TextOf(conditions::NodeReason::kMassLoss));
   } else if (action < 5) {
     world.ChangeLeader();
   } else {
@@ -293,7 +296,8 @@ TEST(SilenceTest, AnIsolatedLeaderServesWithStandbysButEndsNoTask) {
   world.AddService("web", 3);
   world.Pass(15s);
   const auto before = world.Ids("web");
-  for (const char* id : {"n1", "n2"}) world.MakeUnreachable(id, reasons::kMassLossSuffix);
+  for (const char* id : {"n1", "n2"})
+    world.MakeUnreachable(id, conditions::TextOf(conditions::NodeReason::kMassLoss));
   world.Pass(30s);
   EXPECT_EQ(world.VerdictOn("web"), "running ");
   EXPECT_THAT(world.Ids("web"), testing::IsSupersetOf(before));

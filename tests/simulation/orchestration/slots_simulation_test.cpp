@@ -13,7 +13,8 @@
 #include <utility>
 
 #include "components.h"
-#include "reasons/node_shutdown.h"
+#include "conditions/node_status.h"
+#include "conditions/task_status.h"
 #include "slots/hostname.h"
 #include "slots/standbys.h"
 
@@ -86,7 +87,7 @@ class Shop {
         continue;
       world.EditTask(task->id, [](Task& ended) {
         ended.status.state = pb::SHUTDOWN;
-        ended.status.message = reasons::kNodeShutDownMessage;
+        ended.status.message = conditions::TextOf(conditions::TaskReason::kReboot);
       });
     }
   }
@@ -95,7 +96,7 @@ class Shop {
                    [=](pb::Node& one) { one.mutable_spec()->set_availability(availability); });
   }
   void Kill(const std::string& node) {
-    SetNodeStatus(node, pb::NodeStatus::DOWN, std::string(reasons::kSilenceSuffix));
+    SetNodeStatus(node, pb::NodeStatus::DOWN, conditions::TextOf(conditions::NodeReason::kSilent));
   }
   void Scale(std::uint64_t replicas) {
     world.UpdateService(

@@ -5,4 +5,4 @@ foreach(plugin raft store proxy_raft dispatcher controlapi ca orchestrator sched
   list(APPEND descriptors ${plugin}_descriptor)
 endforeach()
 swarm_add_test(scope_cycling_test LABEL simulation TSAN TIMEOUT 1200
-  SOURCES rigs.cpp scope_cycling_test.cpp LINK swarm_core_internal ${descriptors})
+  SOURCES rigs.cpp scope_cycling_test.cpp LINK swarm_core_internal swarm_standard ${descriptors})

@@ -7,6 +7,7 @@
 #include "host/registry.h"
 #include "rigs.h"
 #include "rpc/router.h"
+#include "standard/standard_set.h"
 #include "swarm/agent.h"
 #include "swarm/ca.h"
 #include "swarm/store.h"
@@ -61,9 +62,11 @@ class ScopeCyclingTest : public testing::TestWithParam<RigFactory> {
         "{use: scheduler}, {use: allocator}, {use: keymanager}, {use: rolemanager}, "
         "{use: gossip}, {use: logbroker}, {use: volumes}], executor: [{use: sim}], "
         "network: {use: none}}\n",
-        "test.yaml", {}, [this](std::string_view name, const std::vector<std::string>& path) {
+        "test.yaml", {},
+        [this](std::string_view name, const std::vector<std::string>& path) {
           return registry_.Load(name, path);
-        });
+        },
+        standard::Plugins());
     for (const std::string& error : loaded.errors) ADD_FAILURE() << error;
     auto made = host::MakePluginHost({Logger(), &rig_->runtime(), &network_, &router_},
                                      std::move(loaded.config.plugins), *loop_);

@@ -10,9 +10,6 @@
 
 namespace swarm::base {
 
-inline constexpr char kListTasks[] = "/docker.swarmkit.v1.Control/ListTasks";
-inline constexpr char kListTasksInParts[] = "/swarmd.v1.TaskLists/ListTasksInParts";
-
 // The caller's metadata key. Followers forward it to the leader, as they do every key that begins
 // with "swarm-caller-". In a call of ListTasksInParts, the key asks for a first part that is as
 // large as the other parts.

@@ -14,6 +14,8 @@ inline constexpr char32_t kLastRune = 0x10ffff;
 
 // Returns whether the text is valid UTF-8, like Go's utf8.ValidString.
 bool IsUtf8(std::string_view text);
+// Returns the number of bytes before the first one that is not valid UTF-8.
+std::size_t ValidUtf8Length(std::string_view text);
 // Returns the bytes of the first character, or "" for an empty text.
 std::string_view FirstRune(std::string_view text);
 // Returns the first `count` characters of `text`, or all if it has fewer.

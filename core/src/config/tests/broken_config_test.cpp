@@ -20,7 +20,8 @@ class BrokenConfigTest : public testing::TestWithParam<Broken> {};
 
 TEST_P(BrokenConfigTest, IsExplainedWithItsPlace) {
   FakePlugins plugins;
-  EXPECT_EQ(Load(GetParam().text, "f.yaml", {}, plugins.find()).errors, GetParam().errors);
+  EXPECT_EQ(Load(GetParam().text, "f.yaml", {}, plugins.find(), FakePlugins::Standard()).errors,
+            GetParam().errors);
 }
 
 const Broken kBroken[] = {
@@ -195,14 +196,14 @@ const Broken kBroken[] = {
      "plugins: {store: {use: [a]}}\n",
      {"f.yaml:1:24: plugins.store.use: expected a string, got a list"}},
     {"MapForAListOfPlugins",
-     "plugins:\n  control: {use: controlapi}\n",
+     "plugins:\n  control: {use: commandapi}\n",
      {"f.yaml:2:12: plugins.control: expected a list such as [{use: control}], got a map"}},
     {"PathIsAMap",
      "plugins: {path: {a: b}}\n",
      {"f.yaml:1:17: plugins.path: expected a list of strings, got a map"}},
     {"MissingPlugin",
-     "plugins: {consensus: {use: rafft}}\n",
-     {"f.yaml:1:28: plugins.consensus.use: no plugin rafft"}},
+     "plugins: {consensus: {use: votte}}\n",
+     {"f.yaml:1:28: plugins.consensus.use: no plugin votte"}},
     {"MissingExecutor",
      "plugins: {executor: [{use: podman}]}\n",
      {"f.yaml:1:28: plugins.executor.use: no plugin executor-podman"}},
@@ -214,59 +215,59 @@ const Broken kBroken[] = {
      "plugins: {components: [{use: defaults, strategy: spread}]}\n",
      {"f.yaml:1:40: unknown key \"strategy\" in plugins.components.defaults; allowed: use"}},
     {"PluginOfAnotherRole",
-     "plugins: {consensus: {use: scheduler}}\n",
-     {"f.yaml:1:28: plugins.consensus.use: plugin scheduler provides component/1, not "
+     "plugins: {consensus: {use: timetable}}\n",
+     {"f.yaml:1:28: plugins.consensus.use: plugin timetable provides component/1, not "
       "consensus"}},
     {"TwoDefaultExecutors",
-     "plugins:\n  executor:\n    - {use: sim, default: true}\n    - {use: process, default: "
+     "plugins:\n  executor:\n    - {use: toy, default: true}\n    - {use: scripts, default: "
      "true}\n",
-     {"f.yaml:4:31: plugins.executor.process.default: the executor at f.yaml:3:27 is already the "
+     {"f.yaml:4:31: plugins.executor.scripts.default: the executor at f.yaml:3:27 is already the "
       "default; only one executor can be"}},
     {"DefaultIsNotABool",
-     "plugins: {executor: [{use: sim, default: 1}]}\n",
-     {"f.yaml:1:42: plugins.executor.sim.default: expected true or false, got \"1\""}},
+     "plugins: {executor: [{use: toy, default: 1}]}\n",
+     {"f.yaml:1:42: plugins.executor.toy.default: expected true or false, got \"1\""}},
     // Values of plugins.
     {"UnknownPluginKey",
-     "plugins:\n  consensus: {use: raft, election_timout: 1s}\n",
-     {"f.yaml:2:26: unknown key \"election_timout\" in plugins.consensus.raft; did you mean "
+     "plugins:\n  consensus: {use: vote, election_timout: 1s}\n",
+     {"f.yaml:2:26: unknown key \"election_timout\" in plugins.consensus.vote; did you mean "
       "\"election_timeout\"? (allowed: use, election_timeout, heartbeat_interval, "
       "segment_bytes)"}},
     {"KeyOfAnotherPlugin",
      "plugins:\n  store: {use: store, election_timeout: 1s}\n",
      {"f.yaml:2:23: unknown key \"election_timeout\" in plugins.store.store; allowed: use"}},
     {"NotADuration",
-     "plugins: {consensus: {use: raft, election_timeout: 5}}\n",
-     {"f.yaml:1:52: plugins.consensus.raft.election_timeout: expected a duration such as 250ms, 5s "
+     "plugins: {consensus: {use: vote, election_timeout: 5}}\n",
+     {"f.yaml:1:52: plugins.consensus.vote.election_timeout: expected a duration such as 250ms, 5s "
       "or 2h, 50ms to 1m, got \"5\""}},
     {"DurationOutOfRange",
-     "plugins: {consensus: {use: raft, election_timeout: 2m}}\n",
-     {"f.yaml:1:52: plugins.consensus.raft.election_timeout: 2m is out of range; allowed: 50ms to "
+     "plugins: {consensus: {use: vote, election_timeout: 2m}}\n",
+     {"f.yaml:1:52: plugins.consensus.vote.election_timeout: 2m is out of range; allowed: 50ms to "
       "1m"}},
     {"NotASize",
-     "plugins: {consensus: {use: raft, segment_bytes: 64 MiX}}\n",
-     {"f.yaml:1:49: plugins.consensus.raft.segment_bytes: expected a size such as 64MiB or 1.5GiB, "
+     "plugins: {consensus: {use: vote, segment_bytes: 64 MiX}}\n",
+     {"f.yaml:1:49: plugins.consensus.vote.segment_bytes: expected a size such as 64MiB or 1.5GiB, "
       "64KiB to 1GiB, got \"64 MiX\""}},
     {"SizeOutOfRange",
-     "plugins: {consensus: {use: raft, segment_bytes: 1KiB}}\n",
-     {"f.yaml:1:49: plugins.consensus.raft.segment_bytes: 1KiB is out of range; allowed: 64KiB to "
+     "plugins: {consensus: {use: vote, segment_bytes: 1KiB}}\n",
+     {"f.yaml:1:49: plugins.consensus.vote.segment_bytes: 1KiB is out of range; allowed: 64KiB to "
       "1GiB"}},
     {"NotAnInteger",
-     "plugins: {executor: [{use: sim, cpus: four}]}\n",
-     {"f.yaml:1:39: plugins.executor.sim.cpus: expected an integer, 1 to 1024, got \"four\""}},
+     "plugins: {executor: [{use: toy, cpus: four}]}\n",
+     {"f.yaml:1:39: plugins.executor.toy.cpus: expected an integer, 1 to 1024, got \"four\""}},
     {"IntegerOutOfRange",
-     "plugins: {executor: [{use: sim, cpus: 0}]}\n",
-     {"f.yaml:1:39: plugins.executor.sim.cpus: 0 is out of range; allowed: 1 to 1024"}},
+     "plugins: {executor: [{use: toy, cpus: 0}]}\n",
+     {"f.yaml:1:39: plugins.executor.toy.cpus: 0 is out of range; allowed: 1 to 1024"}},
     {"IntegerTooLarge",
-     "plugins: {components: [{use: scheduler, max_per_node: 99999999999999999999}]}\n",
-     {"f.yaml:1:55: plugins.components.scheduler.max_per_node: expected an integer, got "
+     "plugins: {components: [{use: timetable, max_per_node: 99999999999999999999}]}\n",
+     {"f.yaml:1:55: plugins.components.timetable.max_per_node: expected an integer, got "
       "\"99999999999999999999\""}},
     {"NotAPluginsChoice",
-     "plugins: {components: [{use: scheduler, strategy: binpak}]}\n",
-     {"f.yaml:1:51: plugins.components.scheduler.strategy: expected one of spread, binpack, got "
+     "plugins: {components: [{use: timetable, strategy: binpak}]}\n",
+     {"f.yaml:1:51: plugins.components.timetable.strategy: expected one of spread, binpack, got "
       "\"binpak\"; did you mean \"binpack\"?"}},
     {"DuplicateLabel",
-     "plugins: {executor: [{use: sim, labels: {a: b, a: c}}]}\n",
-     {"f.yaml:1:48: plugins.executor.sim.labels: key \"a\" is given twice"}},
+     "plugins: {executor: [{use: toy, labels: {a: b, a: c}}]}\n",
+     {"f.yaml:1:48: plugins.executor.toy.labels: key \"a\" is given twice"}},
     {"RequiredKeyMissing",
      "plugins:\n  components: [{use: vault}]\n",
      {"f.yaml:2:16: plugins.components.vault: required key \"address\" is missing; a string"}},

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "config/built_in.h"
 #include "config/check.h"
 #include "config/schema.h"
 #include "config/tests/fake_plugins.h"
@@ -24,7 +25,7 @@ using testing::IsEmpty;
 class ConfigTest : public testing::Test {
  protected:
   LoadResult LoadText(std::string_view text, const std::vector<Override>& overrides = {}) {
-    return Load(text, "f.yaml", overrides, plugins_.find());
+    return Load(text, "f.yaml", overrides, plugins_.find(), FakePlugins::Standard());
   }
   NodeConfig Good(std::string_view text, const std::vector<Override>& overrides = {}) {
     LoadResult result = LoadText(text, overrides);
@@ -46,10 +47,11 @@ class ConfigTest : public testing::Test {
 
   // The executors in order, the default one with a star, on a machine that chooses `chosen`.
   std::string Executors(const std::string& list, const std::vector<Override>& overrides = {},
-                        const std::string& chosen = "docker") {
+                        const AutoExecutor& chosen = {"remote"}) {
     const std::string text = list.empty() ? "" : "plugins: {executor: " + list + "}";
-    const LoadResult result = Load(text, "f.yaml", overrides, plugins_.find(),
-                                   [&](const std::string&, bool) { return chosen; });
+    const LoadResult result =
+        Load(text, "f.yaml", overrides, plugins_.find(),
+             FakePlugins::Standard([&](const std::string&, bool) { return chosen; }));
     std::string out = result.errors.empty() ? "" : result.errors.front();
     for (const auto& plugin : result.config.plugins) {
       if (plugin.section == "executor") out += plugin.name + (plugin.is_default ? "* " : " ");
@@ -68,18 +70,13 @@ TEST_F(ConfigTest, EmptyFileIsTheBuiltInManager) {
   EXPECT_EQ(config.listen.control.socket, "/var/run/swarmd.sock");
   EXPECT_EQ(config.listen.control.mode, 0660u);
   EXPECT_EQ(config.log.level, "info");
-  EXPECT_THAT(
-      Names(config),
-      ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent", "oci", "process",
-                  "network-overlay", "controlapi", "dockerapi", "webview", "orchestrator",
-                  "scheduler", "allocator", "keymanager", "rolemanager", "gossip", "logbroker",
-                  "volumes", "engine-pool", "access", "admission-http", "audit", "backup",
-                  "task-streams", "usage", "local-volumes", "notify", "releases", "schedules",
-                  "autoscaler", "image-updates", "rebalancer", "images", "gateway"));
-  EXPECT_TRUE(Plugin(config, "oci").is_default);
-  EXPECT_STREQ(Plugin(config, "process").descriptor->name, "executor-process");
-  EXPECT_TRUE(Plugin(config, "network-overlay").settings.GetBool("optional"));
-  EXPECT_TRUE(Plugin(config, "rebalancer").settings.GetBool("only_labelled"));
+  EXPECT_THAT(Names(config),
+              ElementsAre("vote", "store", "proxy-vote", "dispatcher", "ca", "agent", "box",
+                          "scripts", "network-tunnels", "commandapi", "timetable", "janitor"));
+  EXPECT_TRUE(Plugin(config, "box").is_default);
+  EXPECT_STREQ(Plugin(config, "scripts").descriptor->name, "executor-scripts");
+  EXPECT_TRUE(Plugin(config, "network-tunnels").settings.GetBool("optional"));
+  EXPECT_TRUE(Plugin(config, "janitor").settings.GetBool("only_labelled"));
 }
 
 TEST_F(ConfigTest, TheControlSocketAcceptsPlaintextUnlessTheFileForbidsIt) {
@@ -89,20 +86,21 @@ TEST_F(ConfigTest, TheControlSocketAcceptsPlaintextUnlessTheFileForbidsIt) {
 
 TEST_F(ConfigTest, AnAddedPluginGoesIntoTheSectionOfItsRole) {
   const auto load = [this](const std::string& name, const std::string& settings) {
-    return Load("", "f.yaml", {}, plugins_.find(), nullptr, {{name, "added.yaml", settings}});
+    return Load("", "f.yaml", {}, plugins_.find(), FakePlugins::Standard(),
+                {{name, "added.yaml", settings}});
   };
-  const LoadResult sim = load("executor-sim", "cpus: 8");
-  ASSERT_THAT(sim.errors, IsEmpty());
-  EXPECT_EQ(Plugin(sim.config, "sim").settings.GetInteger("cpus"), 8);
-  EXPECT_TRUE(Plugin(sim.config, "oci").is_default);
+  const LoadResult toy = load("executor-toy", "cpus: 8");
+  ASSERT_THAT(toy.errors, IsEmpty());
+  EXPECT_EQ(Plugin(toy.config, "toy").settings.GetInteger("cpus"), 8);
+  EXPECT_TRUE(Plugin(toy.config, "box").is_default);
   // A plugin that runs already only gets the settings.
-  const LoadResult scheduler = load("scheduler", "max_per_node: 3");
-  EXPECT_EQ(Names(scheduler.config), Names(Good("")));
-  EXPECT_EQ(Plugin(scheduler.config, "scheduler").settings.GetInteger("max_per_node"), 3);
+  const LoadResult timetable = load("timetable", "max_per_node: 3");
+  EXPECT_EQ(Names(timetable.config), Names(Good("")));
+  EXPECT_EQ(Plugin(timetable.config, "timetable").settings.GetInteger("max_per_node"), 3);
 
-  EXPECT_THAT(load("executor-sim", "cpu: 8").errors,
+  EXPECT_THAT(load("executor-toy", "cpu: 8").errors,
               ElementsAre(HasSubstr("added.yaml:1:1: unknown key")));
-  EXPECT_THAT(load("executor-sim", "[]").errors,
+  EXPECT_THAT(load("executor-toy", "[]").errors,
               ElementsAre(HasSubstr("added.yaml: expected a map")));
   EXPECT_THAT(load("paxos", "").errors, ElementsAre(HasSubstr("name it in plugins.consensus")));
   EXPECT_THAT(load("lost", "").errors, ElementsAre(HasSubstr("added.yaml: ")));
@@ -122,11 +120,11 @@ join: {address: "m0:4242", token_file: /t, token: SWMTKN-1-y}
 log: {level: debug, format: json}
 plugins:
   path: [/a, /b]
-  consensus: {use: raft, election_timeout: 1m, segment_bytes: 1.5MiB}
+  consensus: {use: vote, election_timeout: 1m, segment_bytes: 1.5MiB}
   executor:
-    - {use: sim, name: big, cpus: 64, labels: {disk: ssd}}
-    - {use: sim, name: small, default: true}
-  components: [{use: scheduler, strategy: binpack, filters: [a, b], dry_run: true}]
+    - {use: toy, name: big, cpus: 64, labels: {disk: ssd}}
+    - {use: toy, name: small, default: true}
+  components: [{use: timetable, strategy: binpack, filters: [a, b], dry_run: true}]
 )");
   EXPECT_EQ(config.node.hostname, "m1");
   EXPECT_TRUE(config.node.leave_on_stop);
@@ -145,35 +143,34 @@ plugins:
   EXPECT_EQ(config.join.token_file, "/t");
   EXPECT_EQ(config.log.format, "json");
   EXPECT_THAT(config.plugin_path, ElementsAre("/a", "/b"));
-  EXPECT_EQ(Plugin(config, "raft").settings.GetDuration("election_timeout"), minutes(1));
-  EXPECT_EQ(Plugin(config, "raft").settings.GetDuration("heartbeat_interval"), milliseconds(100));
-  EXPECT_EQ(Plugin(config, "raft").settings.GetInteger("segment_bytes"), 1572864);
-  EXPECT_EQ(Plugin(config, "raft").place, "f.yaml:14:14");
+  EXPECT_EQ(Plugin(config, "vote").settings.GetDuration("election_timeout"), minutes(1));
+  EXPECT_EQ(Plugin(config, "vote").settings.GetDuration("heartbeat_interval"), milliseconds(100));
+  EXPECT_EQ(Plugin(config, "vote").settings.GetInteger("segment_bytes"), 1572864);
+  EXPECT_EQ(Plugin(config, "vote").place, "f.yaml:14:14");
   EXPECT_EQ(Plugin(config, "big").settings.GetInteger("cpus"), 64);
   EXPECT_EQ(Plugin(config, "big").settings.GetStringMap("labels").at("disk"), "ssd");
   EXPECT_FALSE(Plugin(config, "big").is_default);
   EXPECT_TRUE(Plugin(config, "small").is_default);
-  EXPECT_EQ(Plugin(config, "scheduler").settings.GetString("strategy"), "binpack");
-  EXPECT_TRUE(Plugin(config, "scheduler").settings.GetBool("dry_run"));
-  EXPECT_THAT(Plugin(config, "scheduler").settings.GetStringList("filters"), ElementsAre("a", "b"));
+  EXPECT_EQ(Plugin(config, "timetable").settings.GetString("strategy"), "binpack");
+  EXPECT_TRUE(Plugin(config, "timetable").settings.GetBool("dry_run"));
+  EXPECT_THAT(Plugin(config, "timetable").settings.GetStringList("filters"), ElementsAre("a", "b"));
 }
 
 TEST_F(ConfigTest, SectionsLeftOutAreTheBuiltInOnes) {
-  const NodeConfig config = Good("plugins: {consensus: {use: raft}, components: []}\n");
-  EXPECT_THAT(Names(config), ElementsAre("raft", "store", "proxy-raft", "dispatcher", "ca", "agent",
-                                         "oci", "process", "network-overlay", "controlapi",
-                                         "dockerapi", "webview", "images"));
+  const NodeConfig config = Good("plugins: {consensus: {use: vote}, components: []}\n");
+  EXPECT_THAT(Names(config), ElementsAre("vote", "store", "proxy-vote", "dispatcher", "ca", "agent",
+                                         "box", "scripts", "network-tunnels", "commandapi"));
 }
 
 TEST_F(ConfigTest, ANodeHasNetworksUnlessItsFileSaysNone) {
   const auto networks = [](const NodeConfig& config) {
     return std::count_if(config.plugins.begin(), config.plugins.end(), [](const auto& plugin) {
-      return std::string_view(plugin.descriptor->name) == "network-overlay";
+      return std::string_view(plugin.descriptor->name) == "network-tunnels";
     });
   };
   EXPECT_EQ(networks(Good("")), 1);
   EXPECT_EQ(networks(Good("plugins: {network: {use: none}}\n")), 0);
-  EXPECT_EQ(networks(Good("plugins: {network: {use: overlay}}\n")), 1);
+  EXPECT_EQ(networks(Good("plugins: {network: {use: tunnels}}\n")), 1);
 }
 
 TEST_F(ConfigTest, DefaultsInAListAreTheBuiltInEntries) {
@@ -182,34 +179,34 @@ TEST_F(ConfigTest, DefaultsInAListAreTheBuiltInEntries) {
   std::vector<std::string> expected = Names(Good(""));
   expected.emplace_back("vault");
   EXPECT_EQ(Names(config), expected);
-  EXPECT_EQ(Plugin(config, "gossip").place, "f.yaml:3:7");
+  EXPECT_EQ(Plugin(config, "janitor").place, "f.yaml:3:7");
   EXPECT_EQ(Plugin(config, "vault").place, "f.yaml:4:7");
 }
 
 TEST_F(ConfigTest, EntryOfTheFileReplacesTheOneAmongTheDefaults) {
-  for (const std::string list : {"{use: defaults}, {use: scheduler, strategy: binpack}",
-                                 "{use: scheduler, strategy: binpack}, {use: defaults}",
-                                 "{use: defaults}, {use: scheduler, strategy: binpack}, "
+  for (const std::string list : {"{use: defaults}, {use: timetable, strategy: binpack}",
+                                 "{use: timetable, strategy: binpack}, {use: defaults}",
+                                 "{use: defaults}, {use: timetable, strategy: binpack}, "
                                  "{use: defaults}"}) {
     const NodeConfig config = Good("plugins: {components: [" + list + "]}\n");
     EXPECT_THAT(Names(config), testing::UnorderedElementsAreArray(Names(Good(""))));
-    EXPECT_EQ(Plugin(config, "scheduler").settings.GetString("strategy"), "binpack");
+    EXPECT_EQ(Plugin(config, "timetable").settings.GetString("strategy"), "binpack");
   }
 }
 
 TEST_F(ConfigTest, DefaultsAmongExecutorsLeaveTheFilesOwnChoice) {
   const NodeConfig marked =
-      Good("plugins: {executor: [{use: defaults}, {use: sim, default: true}]}\n");
-  EXPECT_TRUE(Plugin(marked, "sim").is_default);
-  EXPECT_FALSE(Plugin(marked, "oci").is_default);
-  const NodeConfig unmarked = Good("plugins: {executor: [{use: defaults}, {use: sim}]}\n");
-  EXPECT_TRUE(Plugin(unmarked, "oci").is_default);
+      Good("plugins: {executor: [{use: defaults}, {use: toy, default: true}]}\n");
+  EXPECT_TRUE(Plugin(marked, "toy").is_default);
+  EXPECT_FALSE(Plugin(marked, "box").is_default);
+  const NodeConfig unmarked = Good("plugins: {executor: [{use: defaults}, {use: toy}]}\n");
+  EXPECT_TRUE(Plugin(unmarked, "box").is_default);
 }
 
 TEST_F(ConfigTest, FlagReachesAnEntryThatDefaultsStandFor) {
   const NodeConfig config = Good("plugins: {components: [{use: defaults}]}\n",
-                                 {{"--dry-run", "plugins.components.scheduler.dry_run", "true"}});
-  EXPECT_TRUE(Plugin(config, "scheduler").settings.GetBool("dry_run"));
+                                 {{"--dry-run", "plugins.components.timetable.dry_run", "true"}});
+  EXPECT_TRUE(Plugin(config, "timetable").settings.GetBool("dry_run"));
 }
 
 TEST_F(ConfigTest, NoneLeavesASinglePluginOut) {
@@ -218,20 +215,20 @@ TEST_F(ConfigTest, NoneLeavesASinglePluginOut) {
 }
 
 TEST_F(ConfigTest, FirstExecutorIsTheDefault) {
-  const NodeConfig config = Good("plugins: {executor: [{use: sim}, {use: process}]}\n");
-  EXPECT_TRUE(Plugin(config, "sim").is_default);
-  EXPECT_FALSE(Plugin(config, "process").is_default);
+  const NodeConfig config = Good("plugins: {executor: [{use: toy}, {use: scripts}]}\n");
+  EXPECT_TRUE(Plugin(config, "toy").is_default);
+  EXPECT_FALSE(Plugin(config, "scripts").is_default);
 }
 
 TEST_F(ConfigTest, FlagsWinOverTheFile) {
   const NodeConfig config =
-      Good("node: {hostname: file}\nplugins: {consensus: {use: raft, election_timeout: 3s}}\n",
+      Good("node: {hostname: file}\nplugins: {consensus: {use: vote, election_timeout: 3s}}\n",
            {{"--hostname", "node.hostname", "flag"},
             {"--election-timeout", "plugins.consensus.election_timeout", "5s"},
             {"--join-addr", "join.address", "m:1"},
             {"--listen-control-api", "listen.control.socket", "/x.sock"}});
   EXPECT_EQ(config.node.hostname, "flag");
-  EXPECT_EQ(Plugin(config, "raft").settings.GetDuration("election_timeout"), seconds(5));
+  EXPECT_EQ(Plugin(config, "vote").settings.GetDuration("election_timeout"), seconds(5));
   EXPECT_EQ(config.join.address, "m:1");
   EXPECT_EQ(config.listen.control.socket, "/x.sock");
 }
@@ -249,22 +246,22 @@ TEST_F(ConfigTest, RepeatedFlagsMakeAListOrTheLastOneCounts) {
 }
 
 TEST_F(ConfigTest, FlagReachesAnEntryOfAList) {
-  const NodeConfig config = Good("plugins: {executor: [{use: process}, {use: sim}]}\n",
-                                 {{"--cpus", "plugins.executor.sim.cpus", "9"},
-                                  {"--label", "plugins.executor.sim.labels", "a=b"},
-                                  {"--label", "plugins.executor.sim.labels", "c=d"}});
-  EXPECT_EQ(Plugin(config, "sim").settings.GetInteger("cpus"), 9);
-  EXPECT_EQ(Plugin(config, "sim").settings.GetStringMap("labels").at("c"), "d");
+  const NodeConfig config = Good("plugins: {executor: [{use: scripts}, {use: toy}]}\n",
+                                 {{"--cpus", "plugins.executor.toy.cpus", "9"},
+                                  {"--label", "plugins.executor.toy.labels", "a=b"},
+                                  {"--label", "plugins.executor.toy.labels", "c=d"}});
+  EXPECT_EQ(Plugin(config, "toy").settings.GetInteger("cpus"), 9);
+  EXPECT_EQ(Plugin(config, "toy").settings.GetStringMap("labels").at("c"), "d");
 }
 
 TEST_F(ConfigTest, FlagChoosesThePlugin) {
   const NodeConfig config = Good(
-      "plugins: {executor: [{use: process, default: true}, {use: sim, cpus: 3}]}\n",
-      {{"--consensus", "plugins.consensus", "raft"}, {"--executor", "plugins.executor", "sim"}});
-  EXPECT_EQ(Plugin(config, "raft").section, "consensus");
-  EXPECT_THAT(Names(config), testing::Not(testing::Contains("process")));
-  EXPECT_TRUE(Plugin(config, "sim").is_default);
-  EXPECT_EQ(Plugin(config, "sim").settings.GetInteger("cpus"), 3);
+      "plugins: {executor: [{use: scripts, default: true}, {use: toy, cpus: 3}]}\n",
+      {{"--consensus", "plugins.consensus", "vote"}, {"--executor", "plugins.executor", "toy"}});
+  EXPECT_EQ(Plugin(config, "vote").section, "consensus");
+  EXPECT_THAT(Names(config), testing::Not(testing::Contains("scripts")));
+  EXPECT_TRUE(Plugin(config, "toy").is_default);
+  EXPECT_EQ(Plugin(config, "toy").settings.GetInteger("cpus"), 3);
 }
 
 TEST_F(ConfigTest, FlagWithAWrongValueIsNamed) {
@@ -281,9 +278,9 @@ TEST_F(ConfigTest, FlagOfAKeyNobodyHasIsAnErrorUnlessForgiven) {
               ElementsAre(HasSubstr("--election-tick: unknown key \"election_tick\"")));
   override.if_known = true;
   EXPECT_THAT(LoadText("", {override}).errors, IsEmpty());
-  override = {"--engine-addr", "plugins.executor.docker.engine", "x"};
+  override = {"--engine-addr", "plugins.executor.remote.engine", "x"};
   EXPECT_THAT(LoadText("", {override}).errors,
-              ElementsAre("--engine-addr: plugins.executor has no entry docker"));
+              ElementsAre("--engine-addr: plugins.executor has no entry remote"));
   override.if_known = true;
   EXPECT_THAT(LoadText("", {override}).errors, IsEmpty());
 }
@@ -311,79 +308,75 @@ TEST_F(ConfigTest, AFileThatRelease050PrintedStillLoads) {
 version: 3
 plugins:
   components:
-    - use: schedules
+    - use: timetable
       min_defaults: 3
-    - use: rebalancer
+    - use: janitor
       min_defaults: 3
       only_labelled: true
 )");
-  EXPECT_TRUE(Plugin(config, "rebalancer").settings.GetBool("only_labelled"));
-  const AddedPlugin added = {"autoscaler", "added.yaml", "min_defaults: 1"};
-  EXPECT_THAT(Load("", "f.yaml", {}, plugins_.find(), nullptr, {added}).errors, IsEmpty());
+  EXPECT_TRUE(Plugin(config, "janitor").settings.GetBool("only_labelled"));
+  const AddedPlugin added = {"janitor", "added.yaml", "min_defaults: 1"};
+  EXPECT_THAT(Load("", "f.yaml", {}, plugins_.find(), FakePlugins::Standard(), {added}).errors,
+              IsEmpty());
 }
 
-TEST_F(ConfigTest, ProcessIsTheDefaultOnlyIfAskedFor) {
-  EXPECT_EQ(Executors(""), "docker* process ");
-  EXPECT_EQ(Executors("[{use: process}, {use: defaults}]"), "process docker* ");
-  EXPECT_EQ(Executors("[{use: defaults}, {use: docker, engine: x}]"), "process docker* ");
-  EXPECT_EQ(Executors("[{use: defaults}, {use: process, default: true}]"), "docker process* ");
-  EXPECT_EQ(Executors("[{use: process}]"), "process* ");
-  EXPECT_EQ(Executors("", {{"--executor", "plugins.executor", "process"}}), "process* ");
-  EXPECT_EQ(Executors("", {{"--executor", "plugins.executor", "oci"}}), "oci* process ");
+TEST_F(ConfigTest, AutoIsTheDefaultUnlessAnotherIsAskedFor) {
+  EXPECT_EQ(Executors(""), "remote* scripts ");
+  EXPECT_EQ(Executors("[{use: scripts}, {use: defaults}]"), "scripts remote* ");
+  EXPECT_EQ(Executors("[{use: defaults}, {use: remote, engine: x}]"), "scripts remote* ");
+  EXPECT_EQ(Executors("[{use: defaults}, {use: scripts, default: true}]"), "remote scripts* ");
+  EXPECT_EQ(Executors("[{use: scripts}]"), "scripts* ");
+  EXPECT_EQ(Executors("", {{"--executor", "plugins.executor", "scripts"}}), "scripts* ");
+  EXPECT_EQ(Executors("", {{"--executor", "plugins.executor", "box"}}), "box* scripts ");
   EXPECT_THAT(Executors("[{use: auto, engine: x}]"), HasSubstr("unknown key \"engine\""));
 }
 
-TEST_F(ConfigTest, ANodeThatRanProcessesKeepsItsExecutors) {
-  const auto executors = [this](const std::string& list) { return Executors(list, {}, "process"); };
-  EXPECT_EQ(executors(""), "process* ");
-  EXPECT_EQ(executors("[{use: auto}]"), "process* ");
-  EXPECT_EQ(executors("[{use: defaults}, {use: sim}]"), "process* sim ");
-  EXPECT_EQ(executors("[{use: defaults}, {use: docker}]"), "process* docker ");
-  EXPECT_EQ(executors("[{use: docker}, {use: defaults}]"), "docker* process ");
+TEST_F(ConfigTest, AChoiceMayLeaveTheFirstExecutorTheDefault) {
+  const auto executors = [this](const std::string& list) {
+    return Executors(list, {}, {"scripts", false});
+  };
+  EXPECT_EQ(executors(""), "scripts* ");
+  EXPECT_EQ(executors("[{use: auto}]"), "scripts* ");
+  EXPECT_EQ(executors("[{use: defaults}, {use: toy}]"), "scripts* toy ");
+  EXPECT_EQ(executors("[{use: defaults}, {use: remote}]"), "scripts* remote ");
+  EXPECT_EQ(executors("[{use: remote}, {use: defaults}]"), "remote* scripts ");
 }
 
 TEST_F(ConfigTest, AutoIsChosenForTheStateFolderAndTakesFlags) {
-  const auto choose = [](const std::string& state_dir, bool) -> Result<std::string> {
-    if (state_dir == "/flag") return std::string("docker");
+  const auto choose = [](const std::string& state_dir, bool) -> Result<AutoExecutor> {
+    if (state_dir == "/flag") return AutoExecutor{"remote"};
     return Status(Code::kInvalidArgument, "asked for " + state_dir);
   };
   const std::string text = "node: {state_dir: /file}";
-  EXPECT_THAT(Load(text, "f.yaml", {}, plugins_.find(), choose).errors,
+  EXPECT_THAT(Load(text, "f.yaml", {}, plugins_.find(), FakePlugins::Standard(choose)).errors,
               ElementsAre(HasSubstr("plugins.executor.auto: asked for /file")));
   const LoadResult result = Load(text, "f.yaml",
-                                 {{"--engine-addr", "plugins.executor.docker.engine", "x", true},
+                                 {{"--engine-addr", "plugins.executor.remote.engine", "x", true},
                                   {"--state-dir", "node.state_dir", "/flag"}},
-                                 plugins_.find(), choose);
+                                 plugins_.find(), FakePlugins::Standard(choose));
   EXPECT_THAT(result.errors, IsEmpty());
-  EXPECT_EQ(Plugin(result.config, "docker").settings.GetString("engine"), "x");
+  EXPECT_EQ(Plugin(result.config, "remote").settings.GetString("engine"), "x");
 }
 
-TEST_F(ConfigTest, OciBringsItsImages) {
-  for (const char* text : {"", "plugins: {components: }"}) {
-    EXPECT_THAT(Names(Good(text, {{"--executor", "plugins.executor", "oci"}})),
-                testing::Contains("images").Times(1))
-        << text;
-  }
-}
-
-TEST_F(ConfigTest, DockerApiGetsTheEngineOfTheExecutor) {
-  const auto engine = [this](const std::string& executor, const std::string& api) {
-    const NodeConfig config = Good("plugins: {executor: [{use: " + executor +
-                                   "}], control: [{use: dockerapi" + api + "}]}");
-    return Plugin(config, "dockerapi").settings.GetString("engine");
+TEST_F(ConfigTest, TheStandardSetCompletesTheTreeAfterTheFlags) {
+  StandardSet standard = FakePlugins::Standard();
+  standard.complete = [](Node& root) {
+    SetEntryKey(*FindPluginEntry(*PluginList(root, "executor"), "toy"), "cpus", "7");
   };
-  const std::string docker = "docker, engine: 'unix:///a'";
-  EXPECT_EQ(engine(docker, ""), "unix:///a");
-  EXPECT_EQ(engine(docker, ", engine: auto"), "unix:///a");
-  EXPECT_EQ(engine("docker", ""), "unix:///var/run/docker.sock");
-  EXPECT_EQ(engine(docker, ", engine: ''"), "");
-  EXPECT_EQ(engine(docker, ", engine: 'unix:///b'"), "unix:///b");
-  EXPECT_EQ(engine("docker, engine: 'tcp://far:2376'", ""), "auto");
-  EXPECT_EQ(engine("process", ""), "auto");
+  const LoadResult result =
+      Load("", "f.yaml", {{"--executor", "plugins.executor", "toy"}}, plugins_.find(), standard);
+  EXPECT_EQ(Plugin(result.config, "toy").settings.GetInteger("cpus"), 7);
+}
+
+TEST_F(ConfigTest, WithoutAStandardSetOnlyTheFilesPluginsRun) {
+  const LoadResult result = Load("plugins: {store: {use: store}}", "f.yaml", {}, plugins_.find());
+  EXPECT_THAT(result.errors, IsEmpty());
+  EXPECT_THAT(Names(result.config), ElementsAre("store"));
 }
 
 TEST_F(ConfigTest, PrintedDefaultLoadsToTheDefaults) {
-  const Result<std::string> printed = PrintDefault(plugins_.find(), plugins_.all());
+  const Result<std::string> printed =
+      PrintDefault(plugins_.find(), FakePlugins::Standard(), plugins_.all());
   ASSERT_TRUE(printed.ok()) << printed.status();
   const NodeConfig from_print = Good(*printed);
   const NodeConfig built_in = Good("");
@@ -392,14 +385,15 @@ TEST_F(ConfigTest, PrintedDefaultLoadsToTheDefaults) {
   EXPECT_EQ(from_print.node.state_dir, built_in.node.state_dir);
   EXPECT_EQ(from_print.listen.control.mode, built_in.listen.control.mode);
   EXPECT_EQ(from_print.plugin_path, built_in.plugin_path);
-  EXPECT_TRUE(Plugin(from_print, "oci").is_default);
-  EXPECT_TRUE(Plugin(from_print, "network-overlay").settings.GetBool("optional"));
-  EXPECT_EQ(Plugin(from_print, "scheduler").settings.GetStringList("filters"),
-            Plugin(built_in, "scheduler").settings.GetStringList("filters"));
+  EXPECT_TRUE(Plugin(from_print, "box").is_default);
+  EXPECT_TRUE(Plugin(from_print, "network-tunnels").settings.GetBool("optional"));
+  EXPECT_EQ(Plugin(from_print, "timetable").settings.GetStringList("filters"),
+            Plugin(built_in, "timetable").settings.GetStringList("filters"));
 }
 
 TEST_F(ConfigTest, PrintedDefaultNamesEveryKeyOfEveryPlugin) {
-  const Result<std::string> printed = PrintDefault(plugins_.find(), plugins_.all());
+  const Result<std::string> printed =
+      PrintDefault(plugins_.find(), FakePlugins::Standard(), plugins_.all());
   ASSERT_TRUE(printed.ok()) << printed.status();
   for (const CoreSection& section : CoreSections()) {
     for (const SettingDescriptor& setting : section.schema)
@@ -415,7 +409,8 @@ TEST_F(ConfigTest, PrintedDefaultNamesEveryKeyOfEveryPlugin) {
 
 // What is commented out must be right too: a person removes the marks and uses it.
 TEST_F(ConfigTest, PrintedAlternativesLoadOnceTheirMarksAreRemoved) {
-  const std::string printed = *PrintDefault(plugins_.find(), plugins_.all());
+  const std::string printed =
+      *PrintDefault(plugins_.find(), FakePlugins::Standard(), plugins_.all());
   const std::size_t begin = printed.find("  # consensus:\n");
   ASSERT_NE(begin, std::string::npos);
   std::string section = "plugins:\n";
@@ -486,29 +481,24 @@ TEST_F(ConfigTest, EncodingAndLineEndsMakeNoDifference) {
     for (const char c : text) out += c == '\n' ? std::string(end) : std::string(1, c);
     return out;
   };
-  const auto wide = [](std::size_t unit, bool big_endian, bool mark) {
-    const std::u16string utf16 =
-        u"# M\u00FCller \U0001F433\nnode:\n  hostname: \"b\u00FCro\"\nlog:\n  level: debug\n";
-    const std::u32string utf32 =
-        U"# M\u00FCller \U0001F433\nnode:\n  hostname: \"b\u00FCro\"\nlog:\n  level: debug\n";
-    std::vector<char32_t> units;
-    if (mark) units.push_back(0xFEFF);
-    if (unit == 2) units.insert(units.end(), utf16.begin(), utf16.end());
-    if (unit == 4) units.insert(units.end(), utf32.begin(), utf32.end());
+  const auto utf16 = [](bool big_endian) {
     std::string out;
-    for (const char32_t c : units) {
-      for (std::size_t i = 0; i < unit; ++i)
-        out += static_cast<char>(c >> 8 * (big_endian ? unit - 1 - i : i) & 0xFF);
+    for (const char16_t unit :
+         std::u16string_view(u"\uFEFF# M\u00FCller \U0001F433\nnode:\n  hostname: "
+                             u"\"b\u00FCro\"\nlog:\n  level: debug\n")) {
+      out += static_cast<char>(big_endian ? unit >> 8 : unit);
+      out += static_cast<char>(big_endian ? unit : unit >> 8);
     }
     return out;
   };
-  std::vector<std::string> files = {text, "\xEF\xBB\xBF" + text, with_line_ends("\r\n"),
-                                    with_line_ends("\r")};
-  for (const std::size_t unit : {2u, 4u}) {
-    for (const bool big_endian : {false, true}) {
-      for (const bool mark : {false, true}) files.push_back(wide(unit, big_endian, mark));
-    }
+  // Without its byte-order mark, an encoding is not guessed.
+  for (const bool big_endian : {false, true}) {
+    EXPECT_THAT(LoadText(utf16(big_endian).substr(2)).errors,
+                ElementsAre(HasSubstr("save it as UTF-8")));
   }
+  const std::vector<std::string> files = {
+      text,       "\xEF\xBB\xBF" + text, with_line_ends("\r\n"), with_line_ends("\r"), utf16(false),
+      utf16(true)};
   for (std::size_t i = 0; i < files.size(); ++i) {
     const NodeConfig config = Good(files[i]);
     EXPECT_EQ(config.node.hostname, "b\u00FCro") << "file " << i;

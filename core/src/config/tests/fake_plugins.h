@@ -1,9 +1,10 @@
-// Descriptors of plugins that do nothing, one for each name of the built-in configuration.
+// Descriptors of plugins that do nothing, and a made-up standard set of them.
 #pragma once
 
 #include <deque>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "config/config.h"
@@ -15,40 +16,28 @@ namespace swarm::config {
 class FakePlugins {
  public:
   FakePlugins() {
-    Add("raft", "consensus/1", kRaft);
-    Add("paxos", "consensus/1", kRaft);
+    Add("vote", "consensus/1", kVote);
+    Add("paxos", "consensus/1", kVote);
     Add("store", "store/1", {});
-    Add("proxy-raft", "proxy/2", {});
+    Add("proxy-vote", "proxy/2", {});
     Add("dispatcher", "dispatcher/1", {});
     Add("ca", "identity/1", {});
     Add("agent", "agent/1", {});
-    Add("executor-process", "executor/1", {});
-    Add("executor-sim", "executor/1", kSim);
-    Add("executor-oci", "executor/1", {});
-    Add("executor-docker", "executor/1", kDocker);
-    Add("network-overlay", "network/1", kOverlay);
-    Add("images", "images/1", {});
-    Add("controlapi", "control/1", {});
-    Add("dockerapi", "control/1", kDockerApi);
-    Add("webview", "control/1", {});
-    Add("orchestrator", "component/1", {});
-    Add("scheduler", "component/1", kScheduler);
-    Add("allocator", "component/1", {});
-    Add("keymanager", "component/1", {});
-    Add("rolemanager", "component/1", {});
-    Add("gossip", "component/1", {});
-    Add("logbroker", "component/1", {});
-    Add("volumes", "component/1", {});
-    Add("engine-pool", "component/1", {});
-    Add("admission-http", "component/1", {});
-    for (const char* name : {"access", "audit", "backup", "task-streams", "usage", "local-volumes"})
-      Add(name, "component/1", {});
-    for (const char* name : {"schedules", "autoscaler", "image-updates", "rebalancer"})
-      Add(name, "component/1", kAutomation);
-    Add("gateway", "component/1", {});
-    Add("notify", "component/1", {});
-    Add("releases", "component/1", {});
+    Add("executor-scripts", "executor/1", {});
+    Add("executor-toy", "executor/1", kToy);
+    Add("executor-box", "executor/1", {});
+    Add("executor-remote", "executor/1", kRemote);
+    Add("network-tunnels", "network/1", kTunnels);
+    Add("commandapi", "control/1", {});
+    Add("timetable", "component/1", kTimetable);
+    Add("janitor", "component/1", kJanitor);
     Add("vault", "component/1", kVault);
+  }
+
+  static StandardSet Standard(ChooseExecutor choose = [](const std::string&, bool) {
+    return AutoExecutor{"box"};
+  }) {
+    return {.yaml = kStandard, .choose = std::move(choose), .auto_help = "What suits the machine."};
   }
 
   FindPlugin find() {
@@ -68,34 +57,43 @@ class FakePlugins {
   }
 
  private:
-  static constexpr SettingDescriptor kRaft[] = {
+  static constexpr const char* kStandard = R"(plugins:
+  consensus: {use: vote}
+  store: {use: store}
+  proxy: {use: proxy-vote}
+  dispatcher: {use: dispatcher}
+  ca: {use: ca}
+  agent: {use: agent}
+  executor: [{use: auto, default: true}, {use: scripts}]
+  network: {use: tunnels, optional: true}
+  control: [{use: commandapi}]
+  components: [{use: timetable}, {use: janitor, only_labelled: true}]
+)";
+  static constexpr SettingDescriptor kVote[] = {
       {"election_timeout", SettingType::kDuration, "1s", "Longest silence of a leader.", 50'000'000,
        60'000'000'000},
       {"heartbeat_interval", SettingType::kDuration, "100ms", "How often a leader is heard."},
       {"segment_bytes", SettingType::kBytes, "64MiB", "Size of a file of the log.", 65536,
        std::int64_t{1} << 30},
   };
-  static constexpr SettingDescriptor kSim[] = {
+  static constexpr SettingDescriptor kToy[] = {
       {"cpus", SettingType::kInteger, "4", "Processors the node offers.", 1, 1024},
       {"labels", SettingType::kStringMap, "{}", "Engine labels."},
   };
-  static constexpr SettingDescriptor kDocker[] = {
+  static constexpr SettingDescriptor kRemote[] = {
       {"engine", SettingType::kString, "unix:///usual", "Where the engine is."},
   };
-  static constexpr SettingDescriptor kDockerApi[] = {
-      {"engine", SettingType::kString, "auto", "The engine of this node."},
-  };
-  static constexpr SettingDescriptor kOverlay[] = {
+  static constexpr SettingDescriptor kTunnels[] = {
       {"optional", SettingType::kBool, "false", "Start where it cannot work."},
   };
-  static constexpr SettingDescriptor kScheduler[] = {
+  static constexpr SettingDescriptor kTimetable[] = {
       {"strategy", SettingType::kChoice, "spread", "How nodes are preferred.", 0, 0,
        "spread,binpack", false, true},
       {"max_per_node", SettingType::kInteger, "0", "Most tasks on a node; 0: any number."},
       {"filters", SettingType::kStringList, "[ready, resources]", "Filters, in order."},
       {"dry_run", SettingType::kBool, "false", "Decide and do nothing."},
   };
-  static constexpr SettingDescriptor kAutomation[] = {
+  static constexpr SettingDescriptor kJanitor[] = {
       {"only_labelled", SettingType::kBool, "false", "Whether it needs a label."},
   };
   static constexpr SettingDescriptor kVault[] = {

@@ -13,7 +13,7 @@ Result<std::vector<std::string>> JoinTokensIn(std::string_view bytes) {
 
 TEST(TokenFileTest, FindsTheTokenInAnyEncodingOrSurroundingText) {
   std::string little = "\xFF\xFE";
-  std::string big;
+  std::string big = "\xFE\xFF";
   for (const char c : std::string_view("SWMTKN-1-a\r\n")) {
     little += {c, '\0'};
     big += {'\0', c};

@@ -7,6 +7,8 @@
 #include "rpc/authorize.h"
 #include "rpc/method_table.h"
 #include "swarm/call_filter.h"
+#include "swarmd/v1/task_lists.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::rpc {
 namespace {
@@ -73,8 +75,8 @@ Status ManagerStops(const CallContext& call) {
 }
 
 bool IsControl(std::string_view method) {
-  return method.starts_with("/docker.swarmkit.v1.Control/") ||
-         method.starts_with("/swarmd.v1.TaskLists/");
+  return method.starts_with(::docker::swarmkit::v1::Control::kPathPrefix) ||
+         method.starts_with(swarmd::v1::TaskLists::kPathPrefix);
 }
 
 bool OnlyReads(std::string_view method) {

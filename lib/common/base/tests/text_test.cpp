@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "gotext/runes.h"
 #include "swarmkit/v1/control.pb.h"
 #include "text/json.h"
 #include "text/utf8.h"
@@ -11,12 +12,12 @@ namespace pb = ::docker::swarmkit::v1;
 
 TEST(TextTest, DetectsAndRepairsInvalidUtf8) {
   for (const char* good : {"", "plain", "caf\xc3\xa9", "\xe2\x82\xac 5", "\xf0\x9f\x90\xb3"}) {
-    EXPECT_TRUE(IsUtf8(good)) << good;
+    EXPECT_TRUE(gotext::IsUtf8(good)) << good;
     EXPECT_EQ(Repaired(good), good);
   }
   for (const char* bad : {"caf\xe9", "\xc3", "\xc0\xaf", "\xed\xa0\x80", "\xf5\x80\x80\x80"}) {
-    EXPECT_FALSE(IsUtf8(bad)) << bad;
-    EXPECT_TRUE(IsUtf8(Repaired(bad))) << bad;
+    EXPECT_FALSE(gotext::IsUtf8(bad)) << bad;
+    EXPECT_TRUE(gotext::IsUtf8(Repaired(bad))) << bad;
   }
 }
 

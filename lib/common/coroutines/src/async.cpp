@@ -29,7 +29,7 @@ Async<Status> AsyncScope::Run(Async<Status> work, Spawned::iterator entry) {
   }
   if (!status.ok()) logger_.Warn("work in the background failed", {{"error", status.message()}});
   // Erase the entry in a later callback, because a coroutine cannot destroy itself while it runs.
-  loop_->Post(Bind(std::weak_ptr(spawned_), [this, entry] {
+  loop_->Post(swarm::Bind(std::weak_ptr(spawned_), [this, entry] {
     if (!closed_) spawned_->erase(entry);
   }));
   co_return status;

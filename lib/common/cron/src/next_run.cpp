@@ -1,16 +1,19 @@
 #include "cron/next_run.h"
 
+#include <fmt/core.h>
+
 #include <chrono>
 #include <string>
 
 #include "cron/expression.h"
+#include "model/service.h"
 
 namespace swarm::cron {
 
 std::optional<Time> NextRun(const Reader& reader, const pb::Service& service) {
-  const std::string label = "swarm.schedule";
-  if (!service.spec().annotations().labels().contains(label)) return std::nullopt;
-  const auto record = reader.Get<pb::Resource>(label + "." + service.id());
+  if (!model::Of(service).Has(option::kSchedule)) return std::nullopt;
+  const auto record =
+      reader.Get<pb::Resource>(fmt::format("{}.{}", option::kSchedule.key, service.id()));
   if (!record) return std::nullopt;
   const auto& fields = record->annotations().labels();
   if (!fields.contains("schedule") || !fields.contains("settled")) return std::nullopt;

@@ -1,18 +1,11 @@
 #include "escape.h"
 
+#include <fmt/core.h>
+
 #include "gotext/gotext.h"
 #include "gotext/runes.h"
 
 namespace swarm::templates {
-namespace {
-
-std::string Hex(unsigned number, int digits) {
-  std::string out;
-  while (digits-- > 0) out += "0123456789ABCDEF"[(number >> (4 * digits)) & 15];
-  return out;
-}
-
-}  // namespace
 
 std::string EscapeHtml(std::string_view text) {
   std::string out;
@@ -56,7 +49,7 @@ std::string EscapeJavaScript(std::string_view text) {
       out += rune;
     } else if (value < ' ' || kUnicodeEscaped.contains(rune) ||
                (value >= 0x80 && !gotext::IsPrintable(value))) {
-      out += "\\u" + Hex(value, value > 0xfffff ? 6 : value > 0xffff ? 5 : 4);
+      out += fmt::format("\\u{:04X}", static_cast<unsigned>(value));
     } else {
       out += rune;
     }
@@ -72,7 +65,7 @@ std::string EscapeQuery(std::string_view text) {
     if (plain) {
       out += c;
     } else {
-      out += c == ' ' ? "+" : "%" + Hex(static_cast<unsigned char>(c), 2);
+      out += c == ' ' ? "+" : fmt::format("%{:02X}", static_cast<unsigned char>(c));
     }
   }
   return out;

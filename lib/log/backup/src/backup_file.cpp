@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/encoding.h"
+#include "base/text_file.h"
 #include "swarm/check.h"
 
 namespace swarm::backup {
@@ -89,8 +90,7 @@ std::string FormatKey(const Key& key) {
 }
 
 Result<Key> ParseKey(std::string_view content, const std::string& file) {
-  std::string text(content);
-  std::erase(text, '\0');
+  const std::string text = base::TextOfFile(content);
   Key key;
   std::size_t length = 0;
   if (const std::size_t at = text.find(kKeyPrefix); at != std::string::npos) {

@@ -15,7 +15,8 @@
 
 #include "base/strings.h"
 #include "list_elements.h"
-#include "service/labels.h"
+#include "kit/caller.h"
+#include "model/options.h"
 
 namespace swarm::changes {
 namespace {
@@ -166,7 +167,7 @@ std::string ValueLine(const std::string& key, const std::string& before, const s
   return key + ": " + Transition(before, after);
 }
 
-std::string DerivedLabelLine(const services::DerivedLabel& label,
+std::string DerivedLabelLine(const option::Derived& label,
                              const fields::Difference& difference) {
   const std::string key(label.compose_key);
   const bool is_set = !difference.after.empty() && difference.after != "false";
@@ -287,9 +288,12 @@ class Description {
   }
 
   void AddLabel(const std::string& label, const fields::Difference& difference) {
-    if (services::IsInternalLabel(label)) return;
-    if (const services::DerivedLabel* derived = services::FindDerivedLabel(label))
-      return lines_.push_back(DerivedLabelLine(*derived, difference));
+    if (label == access::kStackLabel || label == "com.docker.stack.image") return;
+    if (const option::Declaration* own = option::Find(label)) {
+      if (own->written || own->derived.hidden) return;
+      if (!own->derived.compose_key.empty())
+        return lines_.push_back(DerivedLabelLine(own->derived, difference));
+    }
     // In Compose, `labels` holds the containers' labels, and `deploy.labels` the service's own.
     const bool of_service = !hints_.service.empty() && difference.field.starts_with("annotations.");
     lines_.push_back(EntryLine(of_service ? "deploy.labels" : "labels", label, difference));

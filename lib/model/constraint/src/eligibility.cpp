@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/availability.h"
+#include "conditions/faults.h"
 #include "constraint/nodes.h"
 
 namespace swarm::constraint {
@@ -22,7 +22,7 @@ Eligibility::Eligibility(const pb::Service& service, const Reader& reader)
 
 bool Eligibility::CanRun(const pb::Node& node) const {
   if (executor_.LackOn(node) != ExecutorNeed::Lack::kNone) return false;
-  if (OutageOf(node.description(), executor_.name())) return false;
+  if (conditions::OutageOf(node.description(), executor_.name())) return false;
   if (!node.description().has_engine()) return true;
   return std::all_of(drivers_.begin(), drivers_.end(), [&node](const std::string& driver) {
     return HasPlugin(node, "Network", driver);

@@ -2,16 +2,17 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <initializer_list>
 #include <optional>
 
 #include "base/status_text.h"
 #include "base/strings.h"
+#include "conditions/node_report.h"
 #include "domains/label.h"
+#include "model/service.h"
 #include "peers/peers.h"
 #include "privileges/allowance.h"
 #include "privileges/labels.h"
-#include "privileges/network_mode.h"
-#include "swarm/placement.h"
 
 namespace swarm::constraint {
 namespace {
@@ -19,82 +20,43 @@ namespace {
 // Names are truncated, because they come from users and every waiting task stores the advice.
 constexpr std::size_t kLongestName = 100;
 
-using LabelMap = google::protobuf::Map<std::string, std::string>;
-
-// Returns null if the label is absent. Searches linearly, because the maps are small and a lookup
-// by key would allocate.
-const std::string* FindLabel(const LabelMap& labels, std::string_view key) {
-  for (const auto& [name, value] : labels) {
-    if (name == key) return &value;
-  }
-  return nullptr;
-}
-
-bool HasLabel(const LabelMap& labels, std::string_view key, std::string_view value) {
-  const std::string* found = FindLabel(labels, key);
-  return found != nullptr && *found == value;
-}
-
-bool ListContains(std::string_view list, std::string_view name) {
-  for (;;) {
-    const std::size_t comma = list.find(',');
-    if (list.substr(0, comma) == name) return true;
-    if (comma == std::string_view::npos) return false;
-    list.remove_prefix(comma + 1);
-  }
-}
-
 std::string ShownName(std::string_view name) {
   return name.size() <= kLongestName ? std::string(name) : "with a very long name";
-}
-
-// Returns patterns of the permissions that the executor allows, or nothing if the node does not
-// say. `executor` is empty for the first of the node's `executors`, which is its default.
-std::optional<std::vector<std::string>> AllowedBy(const LabelMap& labels,
-                                                  const std::string& executors,
-                                                  const std::string& executor) {
-  const std::string name = executor.empty() ? executors.substr(0, executors.find(',')) : executor;
-  const std::string* list = FindLabel(labels, privileges::kAllowedByLabel + ("." + name));
-  if (list == nullptr) return std::nullopt;
-  return base::Split(*list, ',');
 }
 
 }  // namespace
 
 bool IgnoresImages(const pb::Node& node) {
-  const pb::EngineDescription& engine = node.description().engine();
-  return engine.engine_version() == "process" ||
-         HasLabel(engine.labels(), "swarm.images", "ignored");
+  return node.description().engine().engine_version() == "process" ||
+         conditions::Has(node.description(), conditions::Ability::kIgnoresImages);
 }
 
 ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* service) {
   const pb::ContainerSpec& container = spec.container();
-  // A service's label overrides a container's label.
-  const auto label = [&](std::string_view key) {
-    const std::string* found = service != nullptr ? FindLabel(service->labels(), key) : nullptr;
-    if (found == nullptr) found = FindLabel(container.labels(), key);
-    return found != nullptr ? std::string_view(*found) : std::string_view();
+  const model::Workload workload(
+      service != nullptr ? *service : pb::Annotations::default_instance(), spec, /*is_job=*/false);
+  const auto label = [&workload](const option::Declaration& wanted) {
+    const std::string* text = workload.TextOf(wanted);
+    return text != nullptr ? std::string_view(*text) : std::string_view();
   };
-  name_ = label(kExecutorLabel);
+  name_ = label(option::kExecutor);
   // A task with one of the following labels needs a node that runs swarmd. A Docker Engine worker
   // would ignore the labels, and might, for example, open a port on every address.
-  const std::string_view privileged = label(privileges::kPrivilegedLabel);
-  no_network_ = privileges::HasNoNetwork(spec);
-  if (const std::string_view value = label(domains::kLabel); !value.empty()) {
+  const std::string_view privileged = label(option::kPrivileged);
+  no_network_ = workload.HasNoNetwork();
+  if (const std::string_view value = label(option::kDomain); !value.empty()) {
     const auto routes = domains::Parse(value);
     has_domain_ = routes.ok() && !routes->empty();
   }
   needs_swarmd_ = no_network_ || has_domain_ || (!privileged.empty() && privileged != "false") ||
-                  !label(privileges::kDevicesLabel).empty() ||
-                  !label(privileges::kGpusLabel).empty() ||
-                  !label(privileges::kPublishAddressLabel).empty() ||
-                  !label(privileges::kDockerSocketLabel).empty();
+                  !label(option::kDevices).empty() || !label(option::kGpus).empty() ||
+                  !label(option::kPublishAddress).empty() || !label(option::kDockerSocket).empty();
   if (needs_swarmd_) {
     pb::ServiceSpec asking;
-    for (const auto key :
-         {privileges::kPrivilegedLabel, privileges::kDevicesLabel, privileges::kGpusLabel}) {
-      if (!label(key).empty())
-        (*asking.mutable_annotations()->mutable_labels())[std::string(key)] = label(key);
+    for (const option::Declaration* one : std::initializer_list<const option::Declaration*>{
+             &option::kPrivileged, &option::kDevices, &option::kGpus}) {
+      if (!label(*one).empty())
+        one->Set(asking.mutable_annotations()->mutable_labels(), label(*one));
     }
     // If a label cannot be read, the node rejects the task and says why.
     if (const auto labelled = privileges::ReadLabels(asking); labelled.ok()) {
@@ -112,14 +74,14 @@ ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
   if ((no_network_ || has_domain_) && peers::IsDockerEngine(node.description()))
     return Lack::kExecutor;
   const pb::EngineDescription& engine = node.description().engine();
-  const std::string* listed = FindLabel(engine.labels(), kExecutorsLabel);
+  const bool lists = conditions::Has(node.description(), conditions::NodeFact::kExecutors);
   // Docker Engines do not list their executors.
-  const bool has = listed != nullptr
-                       ? name_.empty() || ListContains(*listed, name_)
+  const bool has = lists
+                       ? name_.empty() || conditions::ListsExecutor(node.description(), name_)
                        : !needs_swarmd_ && (name_ == "docker" || name_ == engine.engine_version());
   if (!has) return Lack::kExecutor;
-  if (!needs_permission() || listed == nullptr) return Lack::kNone;
-  const auto patterns = AllowedBy(engine.labels(), *listed, name_);
+  if (!needs_permission() || !lists) return Lack::kNone;
+  const auto patterns = conditions::AllowanceOf(node.description(), name_);
   const auto is_allowed = [&patterns](const std::string& permission) {
     return std::ranges::any_of(*patterns, [&permission](const std::string& pattern) {
       return privileges::Fits(pattern, permission);

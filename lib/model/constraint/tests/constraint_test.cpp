@@ -4,8 +4,6 @@
 
 #include <gtest/gtest.h>
 
-#include "peers/peers.h"
-
 namespace swarm::constraint {
 namespace {
 
@@ -255,7 +253,7 @@ TEST(ExecutorNeedTest, TheNetworkModeNoneNeedsSwarmd) {
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
   labels["swarm.executors"] = "oci";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor) << "an Engine with that label";
-  labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
+  labels["swarm.agent-version"] = "0.6.0";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
 }
 
@@ -293,7 +291,7 @@ TEST(ExecutorNeedTest, ADomainNeedsSwarmd) {
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
   labels["swarm.executors"] = "oci";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor) << "an Engine with that label";
-  labels[std::string(peers::kAgentVersionLabel)] = "0.6.0";
+  labels["swarm.agent-version"] = "0.6.0";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
   (*service.mutable_labels())["swarm.domain"] = "no domain";
   EXPECT_FALSE(ExecutorNeed({}, &service).is_particular());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "model/service.h"
 
 namespace swarm::domains {
 namespace {
@@ -30,7 +31,7 @@ bool IsPathPart(const std::string& part) {
 
 Status LabelError(std::string_view item, const std::string& why) {
   constexpr std::size_t kShown = 100;
-  return {Code::kInvalidArgument, "label " + std::string(kLabel) + ": \"" +
+  return {Code::kInvalidArgument, "label " + std::string(option::kDomain.key) + ": \"" +
                                       std::string(item.substr(0, kShown)) +
                                       (item.size() > kShown ? "..." : "") + "\" " + why};
 }
@@ -121,24 +122,13 @@ Result<std::vector<Route>> Parse(std::string_view value) {
 }
 
 const std::string* LabelOf(const pb::ServiceSpec& spec) {
-  return RuleLabelOf(spec, std::string(kLabel));
-}
-
-const std::string* RuleLabelOf(const pb::ServiceSpec& spec, const std::string& key) {
-  for (const auto* labels : {&spec.annotations().labels(), &spec.task().container().labels()}) {
-    if (labels->empty()) continue;
-    const auto found = labels->find(key);
-    if (found != labels->end()) return &found->second;
-  }
-  return nullptr;
+  return model::Of(spec).TextOf(option::kDomain);
 }
 
 std::vector<Route> RoutesOf(const pb::ServiceSpec& spec) {
-  const std::string* label = LabelOf(spec);
-  if (label == nullptr || spec.has_replicated_job() || spec.has_global_job() ||
-      spec.task().container().labels().contains("swarm.network-mode")) {
-    return {};
-  }
+  const model::Service service = model::Of(spec);
+  const auto label = service.Get(option::kDomain);
+  if (!label || service.IsJob() || service.HasNoNetwork()) return {};
   auto routes = Parse(*label);
   return routes.ok() ? *std::move(routes) : std::vector<Route>();
 }

@@ -6,6 +6,7 @@
 
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "model/service.h"
 
 namespace swarm::domains {
 namespace {
@@ -14,15 +15,14 @@ namespace {
 // is taken by mesh/ports.h.
 constexpr int kProtectionField = 1001;
 
-std::vector<std::string> ItemsOf(const pb::ServiceSpec& spec, const std::string& rule) {
-  const std::string* label = RuleLabelOf(spec, std::string(kLabel) + "." + rule);
-  return base::SplitNonEmpty(label != nullptr ? *label : "", ", \t\r\n");
+std::vector<std::string> ItemsOf(const pb::ServiceSpec& spec, const option::Option<std::string_view>& list) {
+  return base::SplitNonEmpty(model::Of(spec).Value(list), ", \t\r\n");
 }
 
 // Returns the address ranges that `after` allows, and that no range of `before` includes.
 std::vector<std::string> AddedRanges(const pb::ServiceSpec& before, const pb::ServiceSpec& after) {
-  std::vector<std::string> added = ItemsOf(after, "allow");
-  for (const std::string& text : ItemsOf(before, "allow")) {
+  std::vector<std::string> added = ItemsOf(after, option::kDomainAllow);
+  for (const std::string& text : ItemsOf(before, option::kDomainAllow)) {
     const auto known = base::IpPrefix::Parse(text);
     std::erase_if(added, [&known](const std::string& other) {
       const auto range = base::IpPrefix::Parse(other);
@@ -67,8 +67,8 @@ Protection Protection::FromText(const std::string& text) {
 }
 
 Protection ProtectionOf(const pb::ServiceSpec& spec) {
-  Protection out{!ItemsOf(spec, "password").empty(), !ItemsOf(spec, "allow").empty(),
-                 ItemsOf(spec, "protect")};
+  Protection out{!ItemsOf(spec, option::kDomainPassword).empty(), !ItemsOf(spec, option::kDomainAllow).empty(),
+                 ItemsOf(spec, option::kDomainProtect)};
   for (std::string& path : out.paths) {
     if (path.ends_with('/')) path.pop_back();
   }

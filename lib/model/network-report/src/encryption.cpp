@@ -4,27 +4,16 @@
 #include <string>
 
 #include "base/ip_address.h"
-#include "network_report/labels.h"
+#include "conditions/node_report.h"
+#include "model/options.h"
 #include "peers/peers.h"
 
 namespace swarm::network_report {
 namespace {
 
-std::string ValueIn(const google::protobuf::Map<std::string, std::string>& labels,
-                    std::string_view key) {
-  const auto found = labels.find(std::string(key));
-  return found == labels.end() ? "" : found->second;
-}
-
-std::optional<bool> SettingIn(const google::protobuf::Map<std::string, std::string>& labels) {
-  const std::string value = ValueIn(labels, kEncryptLabel);
-  if (value != "true" && value != "false") return std::nullopt;
-  return value == "true";
-}
-
 // Returns why the node cannot encrypt, or "" if it can or has no overlay traffic.
 std::string ObstacleToEncryption(const pb::NodeDescription& description) {
-  const std::string state = ValueIn(description.engine().labels(), kEncryptionLabel);
+  const std::string& state = conditions::ValueOf(description, conditions::NodeFact::kEncryption);
   if (state == kEncryptionOff || state == kEncryptionOn) return "";
   if (!state.empty()) return state;
   if (!CarriesOverlays(description)) return "";
@@ -36,20 +25,22 @@ std::string ObstacleToEncryption(const pb::NodeDescription& description) {
 }  // namespace
 
 std::optional<bool> EncryptionSetting(const pb::ClusterSpec& spec) {
-  return SettingIn(spec.annotations().labels());
+  return option::kEncrypt.In(spec.annotations());
 }
 
 std::optional<bool> EncryptionSetting(const pb::Node& node) {
-  return SettingIn(node.description().engine().labels());
+  const std::string* text = option::kEncrypt.TextIn(node.description().engine().labels());
+  return text != nullptr ? option::kEncrypt.Parse(*text) : std::nullopt;
 }
 
 void SetEncryptionSetting(std::optional<bool> setting, pb::Node* node) {
   // A node may encrypt although the setting is absent, if an older backup was restored. Such a node
   // must be told to stop.
-  if (!setting && ValueIn(node->description().engine().labels(), kEncryptionLabel) != kEncryptionOn)
+  if (!setting &&
+      conditions::ValueOf(node->description(), conditions::NodeFact::kEncryption) != kEncryptionOn)
     return;
-  (*node->mutable_description()->mutable_engine()->mutable_labels())[kEncryptLabel] =
-      setting.value_or(false) ? "true" : "false";
+  option::kEncrypt.Set(node->mutable_description()->mutable_engine()->mutable_labels(),
+                       setting.value_or(false) ? "true" : "false");
 }
 
 Status CheckCanEncrypt(const pb::NodeDescription& description) {
@@ -65,7 +56,8 @@ bool HasEncryptedOption(const pb::NetworkSpec& spec) {
 }
 
 bool HasPublicDataPath(const pb::Node& node) {
-  const std::string named = ValueIn(node.description().engine().labels(), kDataPathLabel);
+  const std::string& named =
+      conditions::ValueOf(node.description(), conditions::NodeFact::kDataPath);
   return base::IsPublicAddress(named.empty() ? node.status().addr() : named);
 }
 

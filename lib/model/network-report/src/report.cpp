@@ -8,9 +8,10 @@
 
 #include "base/host_port.h"
 #include "base/strings.h"
+#include "conditions/faults.h"
+#include "conditions/node_report.h"
 #include "network_report/encryption.h"
-#include "network_report/labels.h"
-#include "swarm/placement.h"
+#include "network_report/failing_ports.h"
 #include "swarm/times.h"
 #include "words.h"
 
@@ -30,19 +31,19 @@ bool CarriesNetworks(const Node& node) { return CarriesOverlays(node.description
 
 bool IsReady(const Node& node) { return node.status().state() == pb::NodeStatus::READY; }
 
-bool HasLabel(const Node& node, std::string_view label) {
-  return node.description().engine().labels().contains(std::string(label));
-}
+using conditions::NodeFact;
 
-std::string LabelOf(const Node& node, const char* label) {
-  return HasLabel(node, label) ? node.description().engine().labels().at(label) : "";
+bool Reports(const Node& node, NodeFact fact) { return conditions::Has(node.description(), fact); }
+
+const std::string& Reported(const Node& node, NodeFact fact) {
+  return conditions::ValueOf(node.description(), fact);
 }
 
 bool GossipsOnlyOnLoopback(const Node& node) {
-  return HasLabel(node, kMembersLabel) && IsOwnMachine(LabelOf(node, kMembersLabel));
+  return Reports(node, NodeFact::kMembers) && IsOwnMachine(Reported(node, NodeFact::kMembers));
 }
 
-bool HasMeasured(const Node& node) { return !LabelOf(node, kTriedLabel).empty(); }
+bool HasMeasured(const Node& node) { return !Reported(node, NodeFact::kTried).empty(); }
 
 const std::string& NameOf(const Node& node) { return node.description().hostname(); }
 
@@ -55,7 +56,7 @@ struct GossipGroup {
 
   bool Has(const Node& node) const {
     return &node == reporter ||
-           (addresses.contains(NodeAddress(node)) && !HasLabel(node, kAloneLabel));
+           (addresses.contains(NodeAddress(node)) && !Reports(node, NodeFact::kAlone));
   }
 };
 
@@ -119,8 +120,9 @@ class ReportBuilder {
                        reporter.has_manager_status() || reporter.role() == pb::MANAGER);
     };
     for (const Node* node : nodes_) {
-      if (!IsReady(*node) || !HasLabel(*node, kMembersLabel)) continue;
-      const std::vector<std::string> addresses = base::Split(LabelOf(*node, kMembersLabel), ' ');
+      if (!IsReady(*node) || !Reports(*node, NodeFact::kMembers)) continue;
+      const std::vector<std::string> addresses =
+          base::Split(Reported(*node, NodeFact::kMembers), ' ');
       GossipGroup group{node, {addresses.begin(), addresses.end()}, {}};
       if (IsOwnMachine(addresses.front())) continue;
       if (gossip_group_.reporter == nullptr || rank(group) > rank(gossip_group_))
@@ -134,9 +136,9 @@ class ReportBuilder {
   void ReadNode(const Node& node) {
     if (!IsReady(node)) return Note(node, " is not ready, so it was not checked");
     ReadProblems(node);
-    const bool measures = HasLabel(node, kFaultsLabel) || HasLabel(node, kMembersLabel);
+    const bool measures = Reports(node, NodeFact::kPathFaults) || Reports(node, NodeFact::kMembers);
     if (!CarriesNetworks(node)) return Note(node, " has no network plugin");
-    if (!measures && HasLabel(node, kExecutorsLabel)) return NoteUnmeasured(node);
+    if (!measures && Reports(node, NodeFact::kExecutors)) return NoteUnmeasured(node);
     if (GossipsOnlyOnLoopback(node))
       return Note(node, " has a loopback address, so its networks connect only its own tasks");
     if (ReportIfOutsideGossipGroup(node)) return;
@@ -150,11 +152,8 @@ class ReportBuilder {
   }
 
   void ReadProblems(const Node& node) {
-    std::map<std::string, std::string> by_kind;
-    for (const auto& [label, text] : node.description().engine().labels()) {
-      if (label.starts_with(kProblemLabels)) by_kind[label.substr(kProblemLabels.size())] = text;
-    }
-    for (const auto& [kind, text] : by_kind) {
+    for (const auto& [kind, text] :
+         conditions::FaultsOf(node.description(), conditions::FaultKind::kNetwork)) {
       report_.faults.push_back(
           {&node, "", NodeAddress(node), "", "problem/" + kind, 0, text.empty() ? kind : text});
     }
@@ -168,11 +167,11 @@ class ReportBuilder {
     const auto changed_recently = [this](const Node& one) {
       return now_ - ToWallTime(one.meta().updated_at()) < kMaxLabelDelay;
     };
-    const bool reports_alone = HasLabel(node, kAloneLabel);
+    const bool reports_alone = Reports(node, NodeFact::kAlone);
     if (!reports_alone && !gossip_group_.unknown_addresses.empty() &&
-        !HasLabel(node, kMembersLabel)) {
+        !Reports(node, NodeFact::kMembers)) {
       // A swarmd node that checks its paths, but reports no group, belongs to another node's group.
-      if (HasLabel(node, kFaultsLabel)) return false;
+      if (Reports(node, NodeFact::kPathFaults)) return false;
       NoteUncertain(node,
                     " has no contact with the other nodes on port 7946, unless they know it as " +
                         base::Join(gossip_group_.unknown_addresses, " or "));
@@ -190,7 +189,7 @@ class ReportBuilder {
   void ReadResults(const Node& node) {
     ++report_.measured;
     int path_mtu = 0;
-    for (const std::string& word : base::Split(LabelOf(node, kTriedLabel), ' ')) {
+    for (const std::string& word : base::Split(Reported(node, NodeFact::kTried), ' ')) {
       if (word == "forwarding") ++report_.forwarding;
       if (word == "ports") ++report_.ports;
       path_mtu = NumberAfter(word, "mtu/").value_or(path_mtu);
@@ -199,7 +198,7 @@ class ReportBuilder {
       report_.path_mtu = path_mtu;
       report_.ipv6_needs_fragments = path_mtu < kMinIpv6Mtu + TunnelBytesAt(NodeAddress(node));
     }
-    for (const std::string& part : base::Split(LabelOf(node, kFaultsLabel), ';')) {
+    for (const std::string& part : base::Split(Reported(node, NodeFact::kPathFaults), ';')) {
       const std::string entry(base::Trim(part));
       if (entry.empty()) continue;
       const std::size_t space = entry.find(' ');
@@ -218,7 +217,8 @@ class ReportBuilder {
 
   void ReadFailingPorts(const Node& node) {
     using Cause = FailingPort::Cause;
-    for (const std::string& entry : base::SplitNonEmpty(LabelOf(node, kFailingPortsLabel), " ")) {
+    for (const std::string& entry :
+         base::SplitNonEmpty(Reported(node, NodeFact::kFailingPorts), " ")) {
       const std::string where = entry.substr(0, entry.find('/'));
       FailingPort failing{.node = &node, .peer = NodeAt(where)};
       if (where == kOwnTasks) failing.cause = Cause::kOwnTask;

@@ -1,13 +1,11 @@
 #include "peers/peers.h"
 
-#include <string>
+#include "conditions/node_report.h"
 
 namespace swarm::peers {
 
 std::string_view ReleaseOf(const pb::NodeDescription& node) {
-  const auto& labels = node.engine().labels();
-  const auto found = labels.find(std::string(kAgentVersionLabel));
-  return found != labels.end() ? std::string_view(found->second) : std::string_view();
+  return conditions::ValueOf(node, conditions::NodeFact::kRelease);
 }
 
 bool RunsSwarmd(const pb::NodeDescription& node) { return !ReleaseOf(node).empty(); }

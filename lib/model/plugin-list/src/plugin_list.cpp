@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "conditions/node_report.h"
 #include "peers/peers.h"
 
 namespace swarm::plugin_list {
@@ -72,10 +73,9 @@ std::string LabelOf(const base::NodePlugins& node, std::string_view release) {
 }
 
 std::optional<List> Of(const pb::Node& node) {
-  const auto& labels = node.description().engine().labels();
-  const auto label = labels.find(kLabel);
-  if (label == labels.end() || !peers::RunsSwarmd(node.description())) return std::nullopt;
-  const std::string_view text = label->second;
+  if (!peers::RunsSwarmd(node.description())) return std::nullopt;
+  const std::string_view text =
+      conditions::ValueOf(node.description(), conditions::NodeFact::kPlugins);
   const std::size_t split = text.find(';');
   if (split == std::string_view::npos || text.size() > kLongestLabel) return std::nullopt;
   List list{Sanitized(peers::ReleaseOf(node.description())), {}};

@@ -19,7 +19,7 @@ pb::Node NodeWith(const std::string& name, const std::string& label,
   node.set_role(role);
   node.mutable_description()->set_hostname(name);
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
-  if (!label.empty()) labels[kLabel] = label;
+  if (!label.empty()) labels["swarm.plugins"] = label;
   if (!release.empty()) labels["swarm.agent-version"] = release;
   return node;
 }

@@ -8,7 +8,8 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "reasons/readiness.h"
+#include "conditions/task_status.h"
+#include "model/service.h"
 #include "service/up_to_date.h"
 #include "task_counts/tally.h"
 
@@ -21,11 +22,9 @@ std::string InOneLine(const std::string& text) {
   return absl::StrJoin(base::SplitNonEmpty(text, " \t\r\n"), " ", absl::StreamFormatter());
 }
 
-bool PerNode(const pb::ServiceSpec& spec) { return spec.has_global() || spec.has_global_job(); }
-
 std::string SlotName(const pb::Service& service, const Task& task) {
   return service.spec().annotations().name() + "." +
-         (PerNode(service.spec()) ? task.node_id : std::to_string(task.slot));
+         (model::Of(service).IsGlobal() ? task.node_id : std::to_string(task.slot));
 }
 
 std::string StateText(pb::TaskState state) { return base::ToLower(pb::TaskState_Name(state)); }
@@ -37,7 +36,7 @@ std::string StatusReason(const TaskStatusValue& status, bool failed) {
 }
 
 std::string ActivityOf(const TaskStatusValue& status) {
-  if (reasons::AwaitsPort(status.state, status.message) && status.err.empty())
+  if (conditions::AwaitsPort(status.state, status.message) && status.err.empty())
     return InOneLine(status.message);
   if (status.state != pb::PREPARING && status.state != pb::STARTING) return "";
   // Without progress, the message repeats the state.
@@ -78,7 +77,7 @@ class Troubles {
 
 // Returns the task that does the slot's work or has done it, or null.
 const Task* HolderOf(const Observation& seen, const std::vector<const Task*>& tasks) {
-  const bool job = IsJob(seen.service.spec());
+  const bool job = model::Of(seen.service).IsJob();
   for (const Task* task : tasks) {
     if (job && task->status.state == pb::COMPLETE) return task;
     if (task_counts::IsLive(*task) && !seen.IsOnDownNode(*task) && (job || seen.IsCurrent(*task)))
@@ -113,10 +112,12 @@ std::string TroubleOf(const Observation& seen, const std::vector<const Task*>& t
   if (IsTerminal(status.state)) return "";
   const bool live = task_counts::IsLive(newest);
   if (live && seen.IsOnDownNode(newest))
-    return PerNode(seen.service.spec()) ? "" : "its node is unreachable; see `swarmctl service ls`";
+    return model::Of(seen.service).IsGlobal()
+               ? ""
+               : "its node is unreachable; see `swarmctl service ls`";
   const bool waits = status.state <= pb::PENDING ? !status.err.empty()
-                                                 : reasons::DataWaitOf(status.err).has_value();
-  if (waits || (live && reasons::IsUnready(status.state, status.err) && seen.IsCurrent(newest)))
+                                                 : conditions::DataWaitOf(status.err).has_value();
+  if (waits || (live && conditions::IsUnready(status.state, status.err) && seen.IsCurrent(newest)))
     return ReasonOf(newest);
   // While a successor waits to be started, the failure before it tells why.
   const bool restarts = tasks.size() > 1 && status.state < pb::RUNNING && HasFailed(*tasks[1]);
@@ -146,7 +147,7 @@ Slots SlotsOf(const Observation& seen) {
   const std::uint64_t run = seen.service.job_status().job_iteration().index();
   Slots slots;
   for (const TaskPtr& task : seen.tasks) {
-    if (!IsJob(seen.service.spec()) || task_counts::IterationOf(*task).value_or(0) == run)
+    if (!model::Of(seen.service).IsJob() || task_counts::IterationOf(*task).value_or(0) == run)
       slots[SlotName(seen.service, *task)].push_back(task.get());
   }
   for (auto& [name, tasks] : slots)
@@ -155,7 +156,7 @@ Slots SlotsOf(const Observation& seen) {
 }
 
 Progress DescribeSlots(const Observation& seen, const Slots& slots, std::uint64_t wanted) {
-  const bool job = IsJob(seen.service.spec());
+  const bool job = model::Of(seen.service).IsJob();
   Progress out;
   std::uint64_t occupied = 0;
   std::uint64_t completed = 0;  // the slots of a service that is no job
@@ -171,7 +172,7 @@ Progress DescribeSlots(const Observation& seen, const Slots& slots, std::uint64_
     if (holder == nullptr) continue;
     const TaskStatusValue& status = holder->status;
     const pb::TaskState state =
-        reasons::AwaitsPort(status.state, status.message) ? pb::STARTING : status.state;
+        conditions::AwaitsPort(status.state, status.message) ? pb::STARTING : status.state;
     ++(!job && state == pb::COMPLETE ? completed : out.states[state]);
     if (state >= (job ? pb::COMPLETE : pb::RUNNING)) ++out.done;
   }
@@ -180,7 +181,7 @@ Progress DescribeSlots(const Observation& seen, const Slots& slots, std::uint64_
   out.troubles = troubles.Texts();
   out.activities = activities.Texts();
   // The verdict does not count the nodes on which a global service has completed.
-  out.wanted = PerNode(seen.service.spec()) ? std::max(wanted, occupied) : wanted;
+  out.wanted = model::Of(seen.service).IsGlobal() ? std::max(wanted, occupied) : wanted;
   // A service that was scaled down may keep more completed slots than it wants.
   if (out.done > out.wanted) out.done -= std::min(completed, out.done - out.wanted);
   out.missing = out.wanted - std::min(out.wanted, occupied);

@@ -5,7 +5,7 @@
 
 #include "base/strings.h"
 #include "changes/compose_terms.h"
-#include "project/labels.h"
+#include "model/service.h"
 #include "rollout/equivalence.h"
 #include "service/defaults.h"
 
@@ -70,11 +70,9 @@ std::vector<std::string> DescribeChanges(const pb::ServiceSpec& before,
   hints.name_of = [&names](const std::string& id) {
     return names.contains(id) ? names.at(id) : "";
   };
-  const std::string_view prefix = project::kMountLabelPrefix;
   for (const pb::ServiceSpec* spec : {&before, &after}) {
-    for (const auto& [label, value] : spec->annotations().labels()) {
-      if (label.starts_with(prefix)) hints.project_paths.push_back(label.substr(prefix.size()));
-    }
+    for (const auto& [path, place] : model::Of(*spec).MembersOf(option::kProjectPath))
+      hints.project_paths.push_back(path);
   }
   const pb::ServiceSpec earlier = NormalService(before, names);
   return changes::InComposeTerms(

@@ -10,11 +10,10 @@
 #include <utility>
 
 #include "base/ip_address.h"
-#include "kit/caller.h"
+#include "model/service.h"
 #include "peers/previous_release.h"
 #include "privileges/labels.h"
 #include "registry/reference.h"
-#include "rollout/node_labels.h"
 #include "service/defaults.h"
 
 namespace swarm::rollout {
@@ -86,7 +85,7 @@ void CanonicalizeContainer(pb::ContainerSpec* container) {
 
 // Returns the service's name without its stack's prefix, or "" if it belongs to no stack.
 std::string KeyInStack(const pb::ServiceSpec& spec) {
-  const std::string prefix = ServiceLabel(spec, access::kStackLabel) + "_";
+  const std::string prefix = model::StackOf(spec) + "_";
   const std::string& name = spec.annotations().name();
   return name.starts_with(prefix) ? name.substr(prefix.size()) : "";
 }
@@ -105,19 +104,18 @@ void CanonicalizeNetworks(pb::ServiceSpec* spec) {
 }
 
 void CanonicalizeLabels(pb::ServiceSpec* spec) {
-  auto& labels = *spec->mutable_annotations()->mutable_labels();
-  if (const auto address =
-          base::IpAddress::Parse(ServiceLabel(*spec, privileges::kPublishAddressLabel))) {
-    labels[std::string(privileges::kPublishAddressLabel)] = address->ToString();
-  }
-  if (ServiceLabel(*spec, privileges::kDevicesLabel).empty()) return;
+  option::Labels* labels = spec->mutable_annotations()->mutable_labels();
+  const std::string* text = option::kPublishAddress.TextIn(*labels);
+  if (const auto address = text != nullptr ? base::IpAddress::Parse(*text) : std::nullopt)
+    option::kPublishAddress.Set(labels, address->ToString());
+  if (option::kDevices.In(spec->annotations()).value_or("").empty()) return;
   const auto labelled = privileges::ReadLabels(*spec);
   if (!labelled.ok()) return;
   std::set<std::string> devices;
   for (const privileges::Device& device : labelled->devices) {
     devices.insert(absl::StrJoin({device.on_host, device.in_container, device.permissions}, ":"));
   }
-  labels[std::string(privileges::kDevicesLabel)] = absl::StrJoin(devices, ",");
+  option::kDevices.Set(labels, absl::StrJoin(devices, ","));
 }
 
 // Managers do not replace a running task if only the placement or the registry login changes.
@@ -179,7 +177,7 @@ void AlignWithStored(const pb::ServiceSpec& stored, pb::ServiceSpec* wanted) {
   if (!MessageDifferencer::Equals(before.task().container().pull_options(), login)) {
     *task.mutable_container()->mutable_pull_options() = login;
   }
-  if (same_ports && !SameLabelsForNodes(before, after))
+  if (same_ports && !model::Of(before).HasSameOptionsForNodes(model::Of(after)))
     task.set_force_update(task.force_update() + 1);
   *wanted->mutable_task() = std::move(task);
 }

@@ -8,7 +8,7 @@
 
 #include "base/strings.h"
 #include "changes/compose_terms.h"
-#include "jobs/scheduled.h"
+#include "model/service.h"
 #include "rollout/diff.h"
 #include "rollout/objects.h"
 #include "task_counts/verdict.h"
@@ -170,7 +170,8 @@ std::string OutcomeText(const Release& release) {
 }
 
 bool RanOnce(const swarmd::v1::ReleasedService& service) {
-  return task_counts::IsJob(service.spec()) ? jobs::RunsOnce(service.spec()) : service.completed();
+  const model::Service kept = model::Of(service.spec());
+  return kept.IsJob() ? kept.RunsOnce() : service.completed();
 }
 
 bool KeepsRunning(const pb::ServiceSpec& spec) {
@@ -179,7 +180,7 @@ bool KeepsRunning(const pb::ServiceSpec& spec) {
   *ended.mutable_spec() = spec.task();
   *ended.mutable_service_annotations() = spec.annotations();
   *ended.mutable_endpoint()->mutable_ports() = spec.endpoint().ports();
-  return !task_counts::IsJob(spec) && task_counts::HasFailed(ended);
+  return !model::Of(spec).IsJob() && task_counts::HasFailed(ended);
 }
 
 const Release* NumberedRelease(const Releases& releases, std::uint64_t number) {

@@ -3,8 +3,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "jobs/scheduled.h"
-#include "slots/standbys.h"
+#include "model/service.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
@@ -28,7 +27,7 @@ namespace {
 void StartMigrationsAfterUpdates(api::ReleasePlan* plan) {
   std::set<std::string> migrations;
   for (const api::ReleasePlan::Step& step : plan->steps()) {
-    if (step.action() != api::ReleasePlan::NONE && jobs::RunsOnce(step.spec()))
+    if (step.action() != api::ReleasePlan::NONE && model::Of(step.spec()).RunsOnce())
       migrations.insert(NameOf(step));
   }
   const std::set<std::string> delayed = WithNeeds(std::move(migrations), DirectNeedsOf(*plan));
@@ -37,7 +36,7 @@ void StartMigrationsAfterUpdates(api::ReleasePlan* plan) {
     std::set<std::uint32_t> updates;
     for (const api::ReleasePlan::Need& need : step.needs()) {
       const api::ReleasePlan::Step& needed = plan->steps(static_cast<int>(need.step()));
-      if (needed.action() == api::ReleasePlan::UPDATE && !task_counts::IsJob(needed.spec()))
+      if (needed.action() == api::ReleasePlan::UPDATE && !model::Of(needed.spec()).IsJob())
         updates.insert(need.step());
     }
     for (const api::ReleasePlan::Need& need : step.needs()) {
@@ -70,7 +69,7 @@ void ProtectMigrations(const std::vector<const pb::Service*>& stored, const Migr
   std::set<std::string> touched;
   std::set<std::string> planned_jobs;
   for (const api::ReleasePlan::Step& step : plan->steps()) {
-    if (jobs::RunsOnce(step.spec())) planned_jobs.insert(NameOf(step));
+    if (model::Of(step.spec()).RunsOnce()) planned_jobs.insert(NameOf(step));
     if (step.action() != api::ReleasePlan::NONE && !step.stored().id().empty())
       touched.insert(NameOf(step));
   }
@@ -89,8 +88,8 @@ void ProtectMigrations(const std::vector<const pb::Service*>& stored, const Migr
   for (const pb::Service* service : stored) {
     // If the plan turns a never-restarting service into a job, that service is a migration too.
     const bool is_migration =
-        jobs::RunsOnce(service->spec()) ||
-        (slots::NeverRestarts(service->spec().task()) && planned_jobs.contains(NameOf(*service)));
+        model::Of(service->spec()).RunsOnce() ||
+        (model::Of(*service).restart().never() && planned_jobs.contains(NameOf(*service)));
     if (!is_migration || !disturbed.contains(NameOf(*service))) continue;
     api::ReleasePlan::Stored& awaited = *plan->add_migrations();
     awaited.set_id(service->id());

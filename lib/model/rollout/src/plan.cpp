@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "domains/protection.h"
+#include "model/service.h"
 #include "rollout/equivalence.h"
 #include "rollout/migrations.h"
 #include "task_counts/verdict.h"
@@ -31,7 +32,7 @@ void ChangeMode(ServiceStep* step, ServicePlan* plan) {
       absl::StrCat(step->where, ": the mode of service ", step->name(), " changes from ",
                    ModeName(stored), " to ", ModeName(step->spec));
   // Refuse to recreate a service that is not a job, because users do not expect the outage.
-  if (!task_counts::IsJob(stored) && !task_counts::IsJob(step->spec)) {
+  if (!model::Of(stored).IsJob() && !model::Of(step->spec).IsJob()) {
     return plan->errors.push_back(absl::StrCat(change,
                                                ", which an update cannot do; remove it first with ",
                                                "`swarmctl service remove ", step->name(), "`"));
@@ -55,7 +56,7 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
   step->action = Action::kCreate;
   if (step->stored == nullptr) return;
   const pb::ServiceSpec& stored = step->stored->spec();
-  if (StackOf(*step->stored) != stack || NameOf(*step->stored) != step->name()) {
+  if (model::StackOf(*step->stored) != stack || NameOf(*step->stored) != step->name()) {
     return plan->errors.push_back(absl::StrCat(step->where, ": service ", NameOf(*step->stored),
                                                " exists and belongs to ", OwnerText(*step->stored),
                                                "; remove it, or choose another name"));

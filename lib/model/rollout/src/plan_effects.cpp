@@ -6,8 +6,7 @@
 #include <string>
 
 #include "domains/protection.h"
-#include "jobs/scheduled.h"
-#include "reasons/readiness.h"
+#include "model/service.h"
 #include "rollout/plan_text.h"
 
 namespace swarm::rollout {
@@ -76,17 +75,6 @@ void WarnOfOpenedDomains(ServicePlan* plan) {
   }
 }
 
-bool CanRunTwoTasksAtOnce(const pb::ServiceSpec& spec) {
-  const auto is_data = [](const pb::Mount& mount) {
-    return !mount.readonly() && mount.type() != pb::Mount::TMPFS;
-  };
-  const auto is_of_host = [](const pb::PortConfig& port) {
-    return port.publish_mode() == pb::PortConfig::HOST;
-  };
-  return std::ranges::none_of(spec.task().container().mounts(), is_data) &&
-         std::ranges::none_of(spec.endpoint().ports(), is_of_host);
-}
-
 }  // namespace
 
 std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& spec,
@@ -104,9 +92,10 @@ std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& s
   std::string note =
       absl::StrCat("service ", spec.annotations().name(), ": ", FirstAddresses(addresses),
                    " will not answer until a new task is ready");
-  if (!CanRunTwoTasksAtOnce(spec)) return note;
+  const model::Service service = model::Of(spec);
+  if (!service.DataAllowsTwoTasks() || service.HasHostPort()) return note;
   note += "; to avoid that, set `" + cure + "`";
-  if (!reasons::HasHealthCheck(spec.task())) note += " and a `healthcheck`";
+  if (!model::HasHealthCheck(spec.task())) note += " and a `healthcheck`";
   return note;
 }
 
@@ -120,12 +109,12 @@ std::vector<std::string> DescribeEffects(ServicePlan* plan) {
                                                     "deploy: {update_config: {order: start-first}}")
                                      : "";
     if (!downtime.empty()) notes.push_back(downtime);
-    if (step.action == Action::kNone || !jobs::IsScheduledJob(step.spec) ||
-        step.spec.annotations().labels().contains(jobs::kOnDeployLabel))
+    const model::Service job = model::Of(step.spec);
+    if (step.action == Action::kNone || !job.IsScheduledJob() || job.Has(option::kScheduleOnDeploy))
       continue;
-    notes.push_back(absl::StrCat("service ", step.name(),
-                                 ": this release runs the job once; with the label ",
-                                 jobs::kOnDeployLabel, "=false it runs only at its times"));
+    notes.push_back(absl::StrCat(
+        "service ", step.name(), ": this release runs the job once; with the label ",
+        std::string(option::kScheduleOnDeploy.key), "=false it runs only at its times"));
   }
   return notes;
 }

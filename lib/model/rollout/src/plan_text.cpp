@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "jobs/scheduled.h"
+#include "model/service.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
@@ -17,16 +17,16 @@ std::string ActionText(const ServiceStep& step, bool built) {
     case Action::kReplace:
       return "would be removed and created again";
     case Action::kRerun:
-      return task_counts::IsJob(step.spec) ? "would run again, because its last run failed"
-                                           : "would restart its failed tasks";
+      return model::Of(step.spec).IsJob() ? "would run again, because its last run failed"
+                                          : "would restart its failed tasks";
     case Action::kRepeat:
       return "would run again, because a service that waits for it changes or has a newer image";
     case Action::kUpdate:
       break;
   }
-  if (jobs::RunsOnlyOnSchedule(step.spec))
+  if (model::Of(step.spec).RunsOnlyOnSchedule())
     return "would be updated, and run at its next scheduled time";
-  if (task_counts::IsJob(step.spec)) return "would be updated, and run again";
+  if (model::Of(step.spec).IsJob()) return "would be updated, and run again";
   if (step.replaces_tasks) return "would be updated, and its tasks replaced";
   return built ? "would be updated, and its tasks replaced if its image changes"
                : "would be updated, and keep its tasks";

@@ -1,13 +1,14 @@
 #include "rollout/rollback.h"
 
+#include <fmt/core.h>
+
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "base/strings.h"
-#include "jobs/scheduled.h"
-#include "project/labels.h"
+#include "model/service.h"
 #include "rollout/equivalence.h"
 #include "service/logins.h"
 #include "swarm/times.h"
@@ -60,53 +61,40 @@ pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const pb::S
   return spec;
 }
 
-bool WriteSameData(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
-  return std::ranges::any_of(a.task().container().mounts(), [&b](const pb::Mount& one) {
-    return std::ranges::any_of(b.task().container().mounts(), [&one](const pb::Mount& other) {
-      return !one.readonly() && !other.readonly() && !one.source().empty() &&
-             one.source() == other.source();
-    });
-  });
-}
-
 // Returns a warning for each writable mount whose source differs between `now` and `then`, the
 // specification that the rollback restores. A rollback copies no data, so the present source misses
 // all later writes, and is outdated when a deployment mounts it again. The warning suggests no
 // copy: specifications do not show whether that source has the only data, or belongs to another
 // service.
 std::vector<std::string> ReturningMounts(const pb::ServiceSpec& now, const pb::ServiceSpec& then) {
-  const auto holds_data = [](const pb::Mount& mount) {
-    return !mount.readonly() && !mount.source().empty();
+  const auto writes_named_data = [](const model::Mount& mount) {
+    return mount.WritesData() && !mount.Is(model::Mount::Kind::kAnonymous);
   };
   std::vector<std::string> out;
-  const auto& earlier = then.task().container().mounts();
-  for (const pb::Mount& from : now.task().container().mounts()) {
-    const auto to = std::ranges::find(earlier, from.target(), &pb::Mount::target);
-    if (to == earlier.end() || !holds_data(from) || !holds_data(*to) ||
-        to->source() == from.source())
+  for (const model::Mount& from : model::Of(now).Mounts()) {
+    const auto to = model::Of(then).MountAt(from.target());
+    if (!to || !writes_named_data(from) || !writes_named_data(*to) || to->source() == from.source())
       continue;
-    out.push_back(absl::StrCat("service ", now.annotations().name(), ": ", from.target(),
-                               " returns from ", from.source(), " to ", to->source(), ", so ",
-                               from.source(), " will lack later writes"));
+    out.push_back(
+        fmt::format("service {0}: {1} returns from {2} to {3}, so {2} will lack later writes",
+                    now.annotations().name(), from.target(), from.source(), to->source()));
   }
   return out;
 }
 
 // Makes the mount labels and constraints in `kept` name the node that has each mounted folder now.
 // A restore may have moved the project's folders to another node since the target release, and a
-// rollback moves no data back. A mount label's value is NODE:/PATH.
+// rollback moves no data back.
 void KeepNodeOfFolders(const pb::ServiceSpec& now, pb::ServiceSpec* kept) {
-  for (auto& [key, value] : *kept->mutable_annotations()->mutable_labels()) {
-    const auto present = now.annotations().labels().find(key);
-    const std::size_t colon = value.find(":/");
-    if (!key.starts_with(project::kMountLabelPrefix) || colon == std::string::npos ||
-        present == now.annotations().labels().end() || present->second == value ||
-        !present->second.ends_with(value.substr(colon)))
+  for (const auto& [name, value] : model::Of(now).MembersOf(option::kProjectPath)) {
+    const auto present = model::ParseProjectPath(value);
+    const auto then =
+        model::ParseProjectPath(model::Of(*kept).MembersOf(option::kProjectPath)[name]);
+    if (!present || !then || present->path != then->path || present->node_id == then->node_id)
       continue;
     std::ranges::replace(*kept->mutable_task()->mutable_placement()->mutable_constraints(),
-                         "node.id==" + value.substr(0, colon),
-                         "node.id==" + present->second.substr(0, present->second.find(":/")));
-    value = present->second;
+                         "node.id==" + then->node_id, "node.id==" + present->node_id);
+    option::kProjectPath.Set(kept->mutable_annotations()->mutable_labels(), value, name);
   }
 }
 
@@ -126,13 +114,13 @@ void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, S
 // Plans a service that the target release does not have. It is removed, unless it runs only once.
 void PlanExtraService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
   // Spare migrations: if they were removed, the next deployment would run them again.
-  if (jobs::RunsOnce(service.spec()) || facts.completed.contains(service.id())) {
+  if (model::Of(service.spec()).RunsOnce() || facts.completed.contains(service.id())) {
     plan->spared[NameOf(service)] = kRunsOnce;
     return;
   }
   plan->orphans.push_back(&service);
   for (ServiceStep& step : plan->services) {
-    if (step.action != Action::kNone && WriteSameData(step.spec, service.spec()))
+    if (step.action != Action::kNone && model::Of(step.spec).WritesSameDataAs(model::Of(service)))
       step.predecessors.insert(&service);
   }
 }
@@ -160,17 +148,16 @@ pb::ServiceSpec EarlierSpec(pb::ServiceSpec kept, const pb::Service* stored) {
   KeepLogin(now, &kept);
   KeepNodeOfFolders(now, &kept);
   kept.mutable_task()->set_force_update(now.task().force_update());
-  auto& labels = *kept.mutable_annotations()->mutable_labels();
-  if (labels.contains("swarm.autoscale.max") && kept.has_replicated() &&
-      now.annotations().labels().contains("swarm.autoscale.max") && now.has_replicated()) {
+  if (model::Of(kept).Has(option::kAutoscaleMax) && kept.has_replicated() &&
+      model::Of(now).Has(option::kAutoscaleMax) && now.has_replicated()) {
     *kept.mutable_replicated() = now.replicated();
   }
   // Mark the digest that is being rolled back as tried. Otherwise the plugin image-updates would
   // roll out that image again.
   const std::string digest = DigestIn(now.task().container().image());
-  if (labels.contains("swarm.image-updates") && !digest.empty() &&
+  if (model::Of(kept).Has(option::kImageUpdates) && !digest.empty() &&
       digest != DigestIn(kept.task().container().image())) {
-    labels["swarm.image-updates.tried"] = digest;
+    option::kImageUpdatesTried.Set(kept.mutable_annotations()->mutable_labels(), digest);
   }
   return kept;
 }
@@ -222,7 +209,7 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
       // The service ran once in the target release, but keeps running now, and the rollback must
       // end that. If it was a job, creating the job again would repeat a migration. So treat the
       // service as if it had been added after the target release.
-      if (jobs::RunsOnce(service->spec())) {
+      if (model::Of(service->spec()).RunsOnce()) {
         stored.insert(std::move(found));
         continue;
       }
@@ -266,7 +253,7 @@ std::string RollbackSummary(const Release& target, const Release* undone, bool w
         !ReturningMounts(service->spec(), then->second.spec()).empty())
       absl::StrAppend(&remarks, "; ", name, " has its earlier mounts again");
     if (then != target.services().end() && RanOnce(then->second) &&
-        !jobs::RunsOnce(then->second.spec()) && KeepsRunning(service->spec()))
+        !model::Of(then->second.spec()).RunsOnce() && KeepsRunning(service->spec()))
       absl::StrAppend(&remarks, "; ", name, " is a one-off service again");
     if (!service->changed() || !RanOnce(*service)) continue;
     absl::StrAppend(

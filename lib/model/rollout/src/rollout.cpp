@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "jobs/scheduled.h"
+#include "model/service.h"
 
 namespace swarm::rollout {
 namespace {
@@ -19,8 +19,8 @@ const char* PastTenseOf(const api::ReleasePlan::Step& step) {
     case api::ReleasePlan::UPDATE:
       return "updated";
     case api::ReleasePlan::RERUN:
-      return IsJob(step.spec()) ? "runs again, because its last run failed"
-                                : "restarts its failed tasks";
+      return model::Of(step.spec()).IsJob() ? "runs again, because its last run failed"
+                                            : "restarts its failed tasks";
     case api::ReleasePlan::REPEAT:
       return "runs again, because a service that waits for it changes or has a newer image";
     case api::ReleasePlan::REDO:
@@ -32,8 +32,8 @@ const char* PastTenseOf(const api::ReleasePlan::Step& step) {
 
 // Whether the service's state counts for the release's outcome. Runs that a schedule starts do not.
 bool IsJudged(const api::ReleasePlan::Step& step) {
-  return step.action() == api::ReleasePlan::NONE ? !jobs::IsScheduledJob(step.spec())
-                                                 : !jobs::RunsOnlyOnSchedule(step.spec());
+  return step.action() == api::ReleasePlan::NONE ? !model::Of(step.spec()).IsScheduledJob()
+                                                 : !model::Of(step.spec()).RunsOnlyOnSchedule();
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "reasons/readiness.h"
+#include "model/service.h"
 #include "rollout/rollout.h"
 #include "task_counts/tally.h"
 
@@ -14,7 +14,7 @@ namespace {
 // Returns the stage from which the service's dependants may start. A task with a health check is
 // RUNNING only once it is healthy. A task without a health check has to keep running for a while.
 Stage UsableStage(const pb::ServiceSpec& spec) {
-  if (IsJob(spec) || !reasons::HasHealthCheck(spec.task())) return Stage::kSettled;
+  if (model::Of(spec).IsJob() || !model::HasHealthCheck(spec.task())) return Stage::kSettled;
   return spec.update().has_monitor() ? Stage::kReached : Stage::kMonitored;
 }
 
@@ -49,13 +49,13 @@ void Rollout::Watch(int index, const std::string& id) {
   const bool unchanged = step.action() == api::ReleasePlan::NONE;
   // Each update of a job begins a new iteration, and only that iteration's tasks are judged.
   const bool fresh =
-      !unchanged && (step.action() != api::ReleasePlan::UPDATE || IsJob(step.spec()));
+      !unchanged && (step.action() != api::ReleasePlan::UPDATE || model::Of(step.spec()).IsJob());
   Tracker::Options options{.most_failures = plan_.max_failures(), .fresh = fresh};
   if (unchanged) options.unchanged_version = step.stored().spec_version();
   // An atomic release must be rolled back if the new version crashes soon after its start. So keep
   // monitoring the tasks if the manager ends the update as soon as they are healthy.
   options.monitors = plan_.atomic() && !unchanged && !fresh &&
-                     reasons::EndsWhenHealthy(step.spec().task(), step.spec().update());
+                     model::EndsWhenHealthy(step.spec().task(), step.spec().update());
   waits_.emplace(id, Wait{index, Tracker(options)});
 }
 
@@ -110,7 +110,8 @@ Result<bool> Rollout::Assess(const Observation& seen, const Wait& wait) {
       plan_.steps(wait.step).action() != api::ReleasePlan::NONE || !failure.empty();
   if (over && should_report) Emit(api::RolloutEvent::PROGRESS, LogLine(progress), name);
   if (!failure.empty())
-    return IsJob(seen.service.spec()) ? JobFailure(seen, failure) : NotConverged(name, failure);
+    return model::Of(seen.service).IsJob() ? JobFailure(seen, failure)
+                                           : NotConverged(name, failure);
   if (stage == Stage::kSettled) {
     if (!wait.tracker.note().empty()) Emit(api::RolloutEvent::PROGRESS, wait.tracker.note(), name);
     if (should_report) Emit(api::RolloutEvent::PROGRESS, "converged", name);

@@ -4,9 +4,10 @@
 
 #include "access/left_out_aliases.h"
 #include "admission/warnings.h"
+#include "model/service.h"
 #include "rollout/equivalence.h"
 #include "rollout/rollout.h"
-#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::rollout {
 namespace {
@@ -15,9 +16,9 @@ constexpr int kMostConflicts = 10;
 constexpr int kMostBusyAttempts = 150;
 constexpr Duration kBusyPause = std::chrono::milliseconds(200);
 
-template <class Request>
-Rollout::Call ControlCall(const char* method, Request request) {
-  return {std::string("/docker.swarmkit.v1.Control/") + method, Payload::Of(std::move(request))};
+template <class Request, class Response>
+Rollout::Call ControlCall(UnaryMethod<Request, Response> method, Request request) {
+  return {method.path, Payload::Of(std::move(request))};
 }
 
 // Whether the stored service shows that the step's write has already happened.
@@ -27,7 +28,7 @@ bool IsAlreadyWritten(const api::ReleasePlan::Step& step, const pb::Service& ser
   // A new version does not prove the write, because the autoscaler also changes the version. So
   // compare the specifications. A job with a new version always counts as written, because it must
   // never run twice.
-  return IsJob(service.spec()) || SameMeaning(service.spec(), step.spec());
+  return model::Of(service).IsJob() || SameMeaning(service.spec(), step.spec());
 }
 
 }  // namespace
@@ -55,23 +56,23 @@ Rollout::Call Rollout::CallFor(const Write& write) const {
   if (write.must_read) {
     pb::GetServiceRequest request;
     request.set_service_id(write.stored.id());
-    return ControlCall("GetService", std::move(request));
+    return ControlCall(pb::Control::kGetService, std::move(request));
   }
   if (write.kind == Write::Kind::kRemove) {
     pb::RemoveServiceRequest request;
     request.set_service_id(write.stored.id());
-    return ControlCall("RemoveService", std::move(request));
+    return ControlCall(pb::Control::kRemoveService, std::move(request));
   }
   if (write.stored.id().empty()) {
     pb::CreateServiceRequest request;
     *request.mutable_spec() = write.spec;
-    return ControlCall("CreateService", std::move(request));
+    return ControlCall(pb::Control::kCreateService, std::move(request));
   }
   pb::UpdateServiceRequest request;
   request.set_service_id(write.stored.id());
   request.mutable_service_version()->set_index(write.stored.version());
   *request.mutable_spec() = write.spec;
-  return ControlCall("UpdateService", std::move(request));
+  return ControlCall(pb::Control::kUpdateService, std::move(request));
 }
 
 Status Rollout::OnRead(const Payload& answer) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "jobs/scheduled.h"
+#include "model/service.h"
 
 namespace swarm::rollout {
 namespace {
@@ -53,7 +54,7 @@ std::string NoteOn(const pb::Service& service, const Verdict& verdict) {
   if (jobs::AwaitsFirstRun(service)) return "runs only at the times of its schedule";
   if (verdict.state == State::kFailing)
     return "its tasks are running now, but it is still marked as failing: " + verdict.reason;
-  const bool per_node = service.spec().has_global() || service.spec().has_global_job();
+  const bool per_node = model::Of(service).IsGlobal();
   if (!per_node || verdict.state != State::kStopped) return "";
   return "runs nowhere yet: no node meets its constraints, has its executor and networks, and "
          "takes new tasks";

@@ -1,17 +1,17 @@
 #include "service/defaults.h"
 
+#include "model/lifecycle.h"
+
 namespace swarm::services {
 namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-constexpr int kStopGraceSeconds = 10;
-constexpr int kRestartDelaySeconds = 5;
 constexpr int kMonitorSeconds = 5;
 
 void FillContainer(pb::ContainerSpec* spec) {
   if (!spec->has_stop_grace_period()) {
-    spec->mutable_stop_grace_period()->set_seconds(kStopGraceSeconds);
+    spec->mutable_stop_grace_period()->set_seconds(model::kDefaultGrace.count());
   }
   spec->mutable_pull_options();
   spec->mutable_dns_config();
@@ -20,7 +20,7 @@ void FillContainer(pb::ContainerSpec* spec) {
 void FillRestart(pb::TaskSpec* spec) {
   if (!spec->has_restart()) spec->mutable_restart()->set_condition(pb::RestartPolicy::ANY);
   auto* restart = spec->mutable_restart();
-  if (!restart->has_delay()) restart->mutable_delay()->set_seconds(kRestartDelaySeconds);
+  if (!restart->has_delay()) restart->mutable_delay()->set_seconds(model::kDefaultRestartDelay.count());
 }
 
 void FillUpdate(bool present, pb::UpdateConfig* config) {

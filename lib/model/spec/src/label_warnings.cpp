@@ -7,54 +7,49 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "conditions/internal_labels.h"
 #include "gotext/gotext.h"
-#include "service/labels.h"
+#include "model/service.h"
 
 namespace swarm::services {
 namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 using Listed = LabelList::Label;
-using LabelMap = google::protobuf::Map<std::string, std::string>;
+using LabelMap = option::Labels;
+using option::Declaration;
 
 constexpr std::size_t kMostWarnings = 10;
 constexpr std::size_t kLongestShown = 80;
 
 struct LabelPlaceInfo {
   Listed::Place place;
-  OwnLabel::Place bit;
+  option::Place bit;
   std::string_view noun;
   std::string_view how;
 };
 constexpr std::array<LabelPlaceInfo, 3> kPlaces = {{
-    {Listed::SERVICE, OwnLabel::kService, "the service",
+    {Listed::SERVICE, option::kService, "the service",
      "--label, or deploy.labels in a Compose file; in an update, --label-add"},
-    {Listed::CONTAINER, OwnLabel::kContainer, "the containers",
+    {Listed::CONTAINER, option::kContainer, "the containers",
      "--container-label, or labels in a Compose file"},
-    {Listed::NODE, OwnLabel::kNode, "a node", "`swarmctl node update NODE --label-add`"},
+    {Listed::NODE, option::kNode, "a node", "`swarmctl node update NODE --label-add`"},
 }};
 
 bool AnyIsOwn(const LabelMap& labels) {
   return std::any_of(labels.begin(), labels.end(),
-                     [](const auto& label) { return label.first.starts_with(kOwnLabelPrefix); });
-}
-
-const OwnLabel* FindOwn(std::string_view key) {
-  for (const OwnLabel& own : OwnLabels()) {
-    if (CoversLabel(own.key, key)) return &own;
-  }
-  return nullptr;
+                     [](const auto& label) { return label.first.starts_with(option::kPrefix); });
 }
 
 bool IsListed(const LabelList& known, std::string_view key, Listed::Place place) {
   return std::ranges::any_of(known.labels(), [&](const Listed& one) {
-    return one.place() == place && CoversLabel(one.key(), key);
+    return one.place() == place && Declaration{.key = one.key()}.Covers(key);
   });
 }
 
 // A flag that is "false" needs no plugin, because it asks for the default behaviour.
-bool IsTurnedOff(const OwnLabel* own, std::string_view value) {
-  return own != nullptr && own->kind == OwnLabel::kFlag && value == "false";
+bool IsTurnedOff(const Declaration* own, std::string_view value) {
+  return own != nullptr && own->type == option::Type::kFlag && value == "false";
 }
 
 std::string ShownLabel(const std::string& key) {
@@ -71,11 +66,11 @@ std::string HowToLoad(std::string_view plugin) {
 
 // Returns why the plugin ignores this service although its label is valid, or "".
 std::string WhyUnfit(std::string_view plugin, const pb::ServiceSpec& spec) {
-  const bool job = spec.has_replicated_job() || spec.has_global_job();
-  if (plugin == "rebalancer" && (job || spec.has_global())) {
+  const bool job = model::Of(spec).IsJob();
+  if (plugin == option::kRebalance.plugin && (job || spec.has_global())) {
     return "only the tasks of replicated services are moved; remove it";
   }
-  if (plugin != "image-updates") return "";
+  if (plugin != option::kImageUpdates.plugin) return "";
   if (job) return "a new image would run the job again; remove it";
   const std::string& image = spec.task().container().image();
   const std::size_t digest = image.find('@');
@@ -96,7 +91,7 @@ class LabelJudge {
   void CheckLabels(const LabelMap& labels, Listed::Place place) {
     std::map<std::string, std::string> sorted;
     for (const auto& [key, value] : labels) {
-      if (key.starts_with(kOwnLabelPrefix)) sorted.emplace(key, value);
+      if (key.starts_with(option::kPrefix)) sorted.emplace(key, value);
     }
     for (const auto& [key, value] : sorted) {
       // Limit the warnings, because the search for a similar name is slow.
@@ -127,12 +122,12 @@ class LabelJudge {
   // Returns the end of the warning's sentence, or "" if the label takes effect.
   std::string WhyIgnored(const std::string& key, const std::string& value,
                          const LabelPlaceInfo& here) const {
-    const OwnLabel* own = FindOwn(key);
+    const Declaration* own = option::Find(key);
     const bool own_here = own != nullptr && (own->places & here.bit) != 0;
     const bool listed = IsListed(known_, key, here.place);
     if (!listed && !own_here) return WhyUnknown(key, own, here);
     if (IsTurnedOff(own, value)) return "";
-    if (own_here && own->kind == OwnLabel::kFlag && value != "true") {
+    if (own_here && own->type == option::Type::kFlag && value != "true") {
       return " with this value; write true or false";
     }
     const std::string plugin(own_here ? own->plugin : "");
@@ -146,14 +141,14 @@ class LabelJudge {
     if (leader_answered_)
       return ": the leader lacks the plugin " + plugin + "; " + HowToLoad(plugin);
     // No warning: clients already warn of the missing plugin when they check the service's volumes.
-    if (plugin == "local-volumes") return "";
+    if (plugin == option::kVolumes.plugin) return "";
     return " unless a swarmd with the plugin " + plugin +
            " leads, and the leader has not reported its plugins";
   }
 
-  std::string WhyUnknown(const std::string& key, const OwnLabel* own,
+  std::string WhyUnknown(const std::string& key, const Declaration* own,
                          const LabelPlaceInfo& here) const {
-    if (own != nullptr && own->kind == OwnLabel::kWritten) {
+    if (IsWrittenLabel(key)) {
       return " here: only swarmd and swarmctl write such a label; remove it";
     }
     for (const LabelPlaceInfo& other : kPlaces) {
@@ -163,7 +158,7 @@ class LabelJudge {
       return " on " + std::string(here.noun) + ", only on " + std::string(other.noun) + "; use " +
              std::string(other.how);
     }
-    if (own != nullptr && own->places == OwnLabel::kElsewhere) {
+    if (own != nullptr && (own->places & (option::kCluster | option::kPayload)) != 0) {
       return " on " + std::string(here.noun) + "; docs/reference/labels.md says where it belongs";
     }
     const std::string nearest = Nearest(key);
@@ -177,18 +172,18 @@ class LabelJudge {
     if (key.size() > kLongestShown) return "";
     const std::string lower = base::ToLower(key);
     std::string out;
-    std::size_t least = std::min<std::size_t>((key.size() - kOwnLabelPrefix.size()) / 3, 3) + 1;
+    std::size_t least = std::min<std::size_t>((key.size() - option::kPrefix.size()) / 3, 3) + 1;
     const auto consider = [&](std::string_view name) {
       const std::size_t distance = base::EditDistance(lower, name);
       if (distance >= least || name.ends_with('.')) return;
       least = distance;
       out = name;
     };
-    for (const OwnLabel& own : OwnLabels()) {
-      if (own.kind != OwnLabel::kWritten) consider(own.key);
+    for (const Declaration* own : option::All()) {
+      if (!own->written) consider(own->key);
     }
     for (const Listed& one : known_.labels()) {
-      if (FindOwn(one.key()) == nullptr) consider(one.key());
+      if (option::Find(one.key()) == nullptr) consider(one.key());
     }
     return out;
   }
@@ -203,13 +198,20 @@ class LabelJudge {
 
 }  // namespace
 
+bool IsWrittenLabel(std::string_view label) {
+  if (const Declaration* own = option::Find(label)) return own->written;
+  return std::ranges::any_of(conditions::InternalLabels(), [label](const auto& internal) {
+    return Declaration{.key = internal.key}.Covers(label);
+  });
+}
+
 LabelList LabelsWithoutPlugins() {
   LabelList out;
-  for (const OwnLabel& own : OwnLabels()) {
+  for (const Declaration* own : option::All()) {
     for (const LabelPlaceInfo& words : kPlaces) {
-      if (!own.plugin.empty() || (own.places & words.bit) == 0) continue;
+      if (!own->plugin.empty() || (own->places & words.bit) == 0) continue;
       Listed* label = out.add_labels();
-      label->set_key(std::string(own.key));
+      label->set_key(std::string(own->key));
       label->set_place(words.place);
     }
   }

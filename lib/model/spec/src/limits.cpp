@@ -25,8 +25,7 @@ std::size_t ExtraPortBytes(const pb::EndpointSpec& endpoint, const Reader& reade
   const auto chosen = std::ranges::count(endpoint.ports(), 0U, &pb::PortConfig::published_port);
   std::size_t bytes =
       2 * (endpoint.ByteSizeLong() + kPortNumberBytes * static_cast<std::size_t>(chosen));
-  (void)reader.FindMessages(Table::kNetwork, By::All(), [&bytes](const MessagePtr& message) {
-    const auto& network = static_cast<const pb::Network&>(*message);
+  (void)reader.ForEach<pb::Network>(By::All(), [&bytes](const pb::Network& network) {
     if (network.spec().ingress()) bytes += AllocatedBytes(network);
     return !network.spec().ingress();
   });
@@ -36,8 +35,8 @@ std::size_t ExtraPortBytes(const pb::EndpointSpec& endpoint, const Reader& reade
 std::size_t LogDriverBytes(const pb::TaskSpec& task, const Reader& reader) {
   if (task.has_log_driver()) return task.log_driver().ByteSizeLong();
   std::size_t bytes = 0;
-  (void)reader.FindMessages(Table::kCluster, By::All(), [&bytes](const MessagePtr& message) {
-    bytes = static_cast<const pb::Cluster&>(*message).spec().task_defaults().ByteSizeLong();
+  (void)reader.ForEach<pb::Cluster>(By::All(), [&bytes](const pb::Cluster& cluster) {
+    bytes = cluster.spec().task_defaults().ByteSizeLong();
     return false;
   });
   return bytes;

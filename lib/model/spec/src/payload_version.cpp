@@ -7,6 +7,8 @@
 #include <map>
 
 #include "base/encoding.h"
+#include "model/options.h"
+#include "model/stack.h"
 
 namespace swarm::services {
 namespace {
@@ -18,9 +20,7 @@ constexpr std::size_t kDigestBytes = 5;
 // The time of the last deployment. Objects without the label are older than all others.
 template <class Object>
 std::string DeployedAt(const Object& object) {
-  const auto& labels = object.spec().annotations().labels();
-  const auto found = labels.find(kDeployedLabel);
-  return found == labels.end() ? std::string() : found->second;
+  return std::string(option::kVersionDeployed.In(object.spec().annotations()).value_or(""));
 }
 
 }  // namespace
@@ -34,19 +34,18 @@ std::string NameOfVersion(std::string_view name, std::string_view seed) {
 
 const std::string& NameInStack(const pb::Annotations& annotations) {
   const std::string& name = annotations.name();
-  const auto found = annotations.labels().find(kVersionOfLabel);
-  if (found == annotations.labels().end() || found->second.empty()) return name;
+  const std::string* shared = option::kVersionOf.TextIn(annotations.labels());
+  if (shared == nullptr || shared->empty()) return name;
   // Reject a suffix with an underscore, which could be the separator after another stack's name.
-  const bool is_version = name.starts_with(found->second + "-") &&
-                          name.find('_', found->second.size()) == std::string::npos;
-  return is_version ? found->second : name;
+  const bool is_version = name.starts_with(*shared + "-") &&
+                          name.find('_', shared->size()) == std::string::npos;
+  return is_version ? *shared : name;
 }
 
 std::size_t RankForName(const pb::Annotations& annotations) {
-  const auto stack = annotations.labels().find("com.docker.stack.namespace");
-  const bool in_stack =
-      stack != annotations.labels().end() && annotations.name().starts_with(stack->second + "_");
-  return in_stack ? stack->second.size() : std::string::npos;
+  const std::string& stack = model::StackOf(annotations);
+  const bool in_stack = !stack.empty() && annotations.name().starts_with(stack + "_");
+  return in_stack ? stack.size() : std::string::npos;
 }
 
 template <class Object>
@@ -108,9 +107,9 @@ std::vector<VersionWrite<Object>> WritesToDeploy(const std::vector<Object>& all,
     // A secret or config that has only one version needs no labels.
     if (!as_version && latest.empty()) return out;
     const bool current = existing != nullptr && !latest.empty() && DeployedAt(*existing) == latest;
-    (*annotations.mutable_labels())[kDeployedLabel] = current ? latest : stamp;
+    option::kVersionDeployed.Set(annotations.mutable_labels(), current ? latest : stamp);
     if (as_version) {
-      (*annotations.mutable_labels())[kVersionOfLabel] = name;
+      option::kVersionOf.Set(annotations.mutable_labels(), name);
       annotations.set_name(own_name);
     }
     return out;

@@ -9,8 +9,8 @@ void ForEachKeptSpec(const Reader& reader,
                      const std::function<void(const pb::ServiceSpec& spec)>& visit) {
   ForEachPinnedImage(reader, visit);
   const By kinds = By::Or({By::OfKind(kReleaseKind), By::OfKind(kVersionsKind)});
-  (void)reader.FindMessages(Table::kResource, kinds, [&visit](const MessagePtr& message) {
-    const auto& payload = static_cast<const pb::Resource&>(*message).payload();
+  (void)reader.ForEach<pb::Resource>(kinds, [&visit](const pb::Resource& record) {
+    const auto& payload = record.payload();
     if (swarmd::v1::Release release; payload.UnpackTo(&release)) {
       for (auto& [name, service] : *release.mutable_services()) {
         visit(service.spec());
@@ -23,7 +23,6 @@ void ForEachKeptSpec(const Reader& reader,
     } else if (swarmd::v1::ServiceVersions versions; payload.UnpackTo(&versions)) {
       for (const pb::ServiceSpec& spec : versions.specs()) visit(spec);
     }
-    return true;
   });
 }
 
@@ -38,15 +37,13 @@ std::set<std::string> KeptPayloads(const Reader& reader) {
 
 std::vector<ReleaseSummary> KeptReleases(const Reader& reader) {
   std::vector<ReleaseSummary> out;
-  (void)reader.FindMessages(
-      Table::kResource, By::OfKind(kReleaseKind), [&](const MessagePtr& record) {
-        swarmd::v1::Release release;
-        if (!static_cast<const pb::Resource&>(*record).payload().UnpackTo(&release)) return true;
-        const bool by_user = release.user().starts_with("grant:") || release.client().empty();
-        out.push_back({release.stack(), release.number(), release.created_at(),
-                       by_user ? release.user() : release.client()});
-        return true;
-      });
+  (void)reader.ForEach<pb::Resource>(By::OfKind(kReleaseKind), [&](const pb::Resource& record) {
+    swarmd::v1::Release release;
+    if (!record.payload().UnpackTo(&release)) return;
+    const bool by_user = release.user().starts_with("grant:") || release.client().empty();
+    out.push_back({release.stack(), release.number(), release.created_at(),
+                   by_user ? release.user() : release.client()});
+  });
   return out;
 }
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/cluster_name.h"
-#include "consensus/timing_label.h"
+#include "conditions/cluster_notes.h"
 
 namespace swarm::generation {
 namespace {
@@ -16,9 +16,7 @@ constexpr int kFirstEngineWithVolumes = 23;
 bool OnlySwarmdManages(const Reader& reader) {
   const auto clusters = reader.Find<pb::Cluster>(By::Name(base::kClusterName));
   if (!clusters.ok() || clusters->empty()) return false;
-  const auto& labels = clusters->front()->spec().annotations().labels();
-  const auto label = labels.find(std::string(consensus::kTimingLabel));
-  return label != labels.end() && label->second == consensus::kTimingFast;
+  return conditions::HasFastElections(*clusters->front());
 }
 
 bool IsManager(const pb::Node& node) {
@@ -48,8 +46,7 @@ Status Check(const pb::Node& node) {
 Status CheckVolumesMayChange(const Reader& reader, std::string_view self) {
   if (OnlySwarmdManages(reader)) return Status::Ok();
   Status out;
-  const Status found = reader.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  const Status found = reader.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     if (node.id() != self && IsManager(node)) out = Check(node);
     return out.ok();
   });

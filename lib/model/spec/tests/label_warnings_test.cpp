@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/strings.h"
-#include "service/labels.h"
+#include "model/options.h"
 
 namespace swarm::services {
 namespace {
@@ -52,10 +52,10 @@ TEST_F(LabelWarningsTest, EffectiveLabelsCauseNoWarning) {
 }
 
 TEST_F(LabelWarningsTest, TheWarningNamesTheMissingPlugin) {
-  for (const OwnLabel& own : OwnLabels()) {
-    if (own.plugin.empty() || (own.places & OwnLabel::kService) == 0) continue;
-    EXPECT_THAT(WarningsFor({{std::string(own.key), "true"}}),
-                HasSubstr("add {use: " + std::string(own.plugin) + "} to plugins.components"));
+  for (const option::Declaration* own : option::All()) {
+    if (own->plugin.empty() || (own->places & option::kService) == 0) continue;
+    EXPECT_THAT(WarningsFor({{std::string(own->key), "true"}}),
+                HasSubstr("add {use: " + std::string(own->plugin) + "} to plugins.components"));
   }
   EXPECT_THAT(WarningsFor({{"swarm.autoscale.min", "1"}, {"swarm.autoscale.max", "2"}}),
               testing::StartsWith("the labels swarm.autoscale.max, swarm.autoscale.min have no"));

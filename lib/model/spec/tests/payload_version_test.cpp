@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "model/options.h"
+
 namespace swarm::services {
 namespace {
 
@@ -92,8 +94,8 @@ TEST_F(PayloadVersionTest, ForgedLabelsCannotReplaceTheSecretsOfOthers) {
     spec.mutable_annotations()->set_name(name);
     auto& labels = *spec.mutable_annotations()->mutable_labels();
     labels["com.docker.stack.namespace"] = stack;
-    labels[kVersionOfLabel] = version_of;
-    labels[kDeployedLabel] = deployed;
+    option::kVersionOf.Set(&labels, version_of);
+    option::kVersionDeployed.Set(&labels, deployed);
   };
   add("shop", "shop_mine", "key", "9");
   add("key-a", "key-a_b", "key", "9");

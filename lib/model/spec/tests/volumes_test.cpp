@@ -2,7 +2,6 @@
 
 #include <gmock/gmock.h>
 
-#include "consensus/timing_label.h"
 #include "fakes/world.h"
 
 namespace swarm::generation {
@@ -21,8 +20,8 @@ class VolumesMayChangeTest : public testing::Test {
   }
   void SetTiming(std::string_view timing) {
     world_.AddCluster([timing](pb::Cluster& cluster) {
-      (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())[std::string(
-          consensus::kTimingLabel)] = std::string(timing);
+      (*cluster.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.raft.timing"] =
+          std::string(timing);
     });
   }
   Status Check() { return CheckVolumesMayChange(*world_.view(), "self"); }
@@ -31,7 +30,7 @@ class VolumesMayChangeTest : public testing::Test {
 };
 
 TEST_F(VolumesMayChangeTest, RefusedWhileAManagerIsAnEngineBeforeVersion23) {
-  SetTiming(consensus::kTimingCompatible);
+  SetTiming("compatible");
   AddManager("self", "20.10.24");
   AddManager("m1", "28.5.2");
   AddManager("m2", "process");
@@ -55,7 +54,7 @@ TEST_F(VolumesMayChangeTest, RefusedUntilANewManagerReportsItsVersion) {
 // A swarmd reports the version of the engine on which it runs containers, which must not count.
 // Fast election timing shows that all managers run swarmd.
 TEST_F(VolumesMayChangeTest, AllowedIfAllManagersRunSwarmd) {
-  SetTiming(consensus::kTimingFast);
+  SetTiming("fast");
   AddManager("m1", "20.10.24");
   AddManager("m2", "");
   EXPECT_TRUE(Check().ok()) << Check();

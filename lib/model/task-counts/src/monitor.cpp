@@ -20,9 +20,8 @@ using Listener = Function<void(Changes)>;
 
 std::vector<Verdict> JudgeAll(const Tally& tally, const View& view, WallTime now) {
   std::vector<Verdict> out;
-  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& service) {
-    out.push_back(Judge(std::static_pointer_cast<const pb::Service>(service), tally, view, now));
-    return true;
+  (void)view.ForEach<pb::Service>(By::All(), [&](const std::shared_ptr<const pb::Service>& stored) {
+    out.push_back(Judge(stored, tally, view, now));
   });
   return out;
 }
@@ -117,9 +116,9 @@ class StoreMonitor final : public Monitor {
     if (event.table == Table::kTask) {
       if (!event.task->service_id.empty()) changed_.insert(event.task->service_id);
     } else if (event.table == Table::kService) {
-      changed_.insert(static_cast<const pb::Service&>(*event.object).id());
+      changed_.insert(event.As<pb::Service>()->id());
     } else if (event.table == Table::kNode) {
-      const auto& node = static_cast<const pb::Node&>(*event.object);
+      const auto& node = *event.As<pb::Node>();
       const bool up =
           event.change != Change::kRemove && node.status().state() != pb::NodeStatus::DOWN;
       if (event.change != Change::kCreate && up != tally_.running().IsUp(node.id()))

@@ -20,11 +20,8 @@ bool IsDown(const pb::Node& node) { return node.status().state() == pb::NodeStat
 void RunningTasks::Begin(const View& view) {
   nodes_.clear();
   services_.clear();
-  (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
-    SetNodeUp(node.id(), !IsDown(node));
-    return true;
-  });
+  (void)view.ForEach<pb::Node>(
+      By::All(), [this](const pb::Node& node) { SetNodeUp(node.id(), !IsDown(node)); });
   (void)view.FindTasks(By::All(), [this](const TaskPtr& task) {
     Count(*task, 1);
     return true;
@@ -34,7 +31,7 @@ void RunningTasks::Begin(const View& view) {
 void RunningTasks::Apply(const Event& event) {
   const bool removed = event.change == Change::kRemove;
   if (event.table == Table::kNode) {
-    const auto& node = static_cast<const pb::Node&>(*event.object);
+    const auto& node = *event.As<pb::Node>();
     SetNodeUp(node.id(), !removed && !IsDown(node));
   } else if (event.table == Table::kTask) {
     if (event.old_task && !removed) {

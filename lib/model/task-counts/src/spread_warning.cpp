@@ -1,8 +1,7 @@
 #include "task_counts/spread_warning.h"
 
 #include "constraint/eligibility.h"
-#include "service_data/labels.h"
-#include "slots/standbys.h"
+#include "model/service.h"
 
 namespace swarm::task_counts {
 namespace {
@@ -10,10 +9,9 @@ namespace {
 // Whether the user, or the location of the service's data, has decided where the tasks run.
 bool IsPlacedOnPurpose(const pb::ServiceSpec& spec, const service_data::Catalog& data,
                        const View& view) {
-  const auto& labels = spec.annotations().labels();
-  return data.HasData(spec, view) || labels.contains("swarm.rebalance") ||
-         labels.contains(std::string(service_data::kMachineLabel)) ||
-         !spec.task().placement().preferences().empty() ||
+  const model::Service service = model::Of(spec);
+  return data.HasData(spec, view) || service.Has(option::kRebalance) ||
+         service.Has(option::kMachine) || !spec.task().placement().preferences().empty() ||
          !spec.task().resources().reservations().generic().empty();
 }
 
@@ -40,14 +38,13 @@ std::string SpreadWarning(const Verdict& verdict, const Tally& tally,
   const pb::Service& service = *verdict.service;
   const pb::ServiceSpec& spec = service.spec();
   if (verdict.state != State::kRunning || !spec.has_replicated() ||
-      verdict.counts.running != verdict.counts.wanted || slots::NeverRestarts(spec.task()) ||
+      verdict.counts.running != verdict.counts.wanted || model::Of(spec).restart().never() ||
       !tally.running().SharesANode(service.id()) || IsPlacedOnPurpose(spec, data, view))
     return "";
   const constraint::Eligibility eligibility(service, view);
   std::string crowded;
   std::string vacant;
-  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-    const auto& node = static_cast<const pb::Node&>(*message);
+  (void)view.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
     if (node.status().state() != pb::NodeStatus::READY ||
         node.spec().availability() != pb::NodeSpec::ACTIVE)
       return true;

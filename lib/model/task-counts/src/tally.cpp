@@ -4,8 +4,8 @@
 #include <compare>
 #include <tuple>
 
-#include "reasons/readiness.h"
-#include "slots/standbys.h"
+#include "conditions/task_status.h"
+#include "model/lifecycle.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::task_counts {
@@ -54,9 +54,9 @@ void CountStatus(const Task& task, bool add, ServiceTasks* tasks) {
 void CountLive(const TaskPtr& task, bool add, ServiceTasks* tasks) {
   AdjustCount(tasks->live, add);
   if (task->slot == 0) AdjustCountIn(tasks->live_by_node, task->node_id, add);
-  if (reasons::IsUnready(task->status.state, task->status.err))
+  if (conditions::IsUnready(task->status.state, task->status.err))
     InsertOrErase(tasks->unready, task, add);
-  if (reasons::AwaitsPort(task->status.state, task->status.message))
+  if (conditions::AwaitsPort(task->status.state, task->status.message))
     AdjustCount(tasks->awaiting_port, add);
   if (IsWaiting(*task)) {
     AdjustCount(tasks->waiting, add);
@@ -78,7 +78,7 @@ void CountEnded(const TaskPtr& task, bool add, ServiceTasks* tasks) {
     AdjustCountIn(tasks->completed_slots,
                   std::pair(task->slot, task->slot == 0 ? task->node_id : ""), add);
   } else if (task->desired_state == pb::SHUTDOWN && !IterationOf(*task) &&
-             slots::LimitsRestarts(*task->spec)) {
+             model::RestartOf(*task->spec).limited()) {
     InsertOrErase(tasks->stopped, task, add);
   }
 }

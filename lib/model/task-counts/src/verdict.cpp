@@ -8,13 +8,11 @@
 #include <utility>
 
 #include "access/task_error.h"
+#include "conditions/task_status.h"
 #include "constraint/constraint.h"
-#include "jobs/completion.h"
-#include "jobs/one_off.h"
 #include "jobs/scheduled.h"
 #include "mesh/ports.h"
-#include "reasons/readiness.h"
-#include "reasons/reasons.h"
+#include "model/service.h"
 #include "service/up_to_date.h"
 #include "slots/standbys.h"
 #include "swarm/times.h"
@@ -40,13 +38,13 @@ constexpr std::int64_t kLastFailureSeconds = 120;
 // would seem to be over most of the time.
 constexpr std::int64_t kStableSeconds = 45;
 
-bool HasFailed(pb::TaskState state, bool of_job, const pb::TaskSpec& spec,
-               const pb::Annotations& service, const pb::Endpoint& endpoint) {
+bool HasFailed(pb::TaskState state, const model::Workload& task, const pb::Endpoint& endpoint) {
   if (state != pb::COMPLETE) return state == pb::FAILED || state == pb::REJECTED;
-  if (of_job || jobs::MayComplete(service)) return false;
-  const bool is_server = reasons::HasHealthCheck(spec) || !endpoint.ports().empty() ||
+  const model::Restart restart = task.restart();
+  if (task.IsJob() || restart.may_complete) return false;
+  const bool is_server = model::HasHealthCheck(task.task()) || !endpoint.ports().empty() ||
                          !mesh::MeshPortsOf(endpoint).empty();
-  return is_server || !spec.has_restart() || spec.restart().condition() == pb::RestartPolicy::ANY;
+  return is_server || restart.Follows(state);
 }
 
 std::string ReasonOf(const Task& task) {
@@ -57,11 +55,10 @@ std::string ReasonOf(const Task& task) {
 
 // Splits a crashed task's error into "keeps crashing (exit code 1)" and whatever else it says.
 std::pair<std::string, std::string> DescribeCrashLoop(const std::string& error) {
-  const std::string_view exit = reasons::markers::kExit;
-  if (!error.starts_with(exit)) return {"keeps crashing", error};
-  const std::size_t end = std::min(error.find(')'), error.size());
-  return {"keeps crashing (exit code " + error.substr(exit.size(), end - exit.size()) + ")",
-          error.substr(std::min(end + std::strlen("): "), error.size()))};
+  const auto exit = conditions::ExitOf(error);
+  if (!exit) return {"keeps crashing", error};
+  return {"keeps crashing (exit code " + std::to_string(exit->code) + ")",
+          std::string(exit->details)};
 }
 
 // A summary of all tasks in the slot of a failed task.
@@ -81,15 +78,15 @@ class Judgement {
         tasks_(tally.OfService(service.id())),
         view_(view),
         now_(ToTaskTime(now).seconds),
-        is_job_(IsJob(service.spec())),
-        is_global_(service.spec().has_global() || service.spec().has_global_job()) {
+        is_job_(model::Of(service).IsJob()),
+        is_global_(model::Of(service).IsGlobal()) {
     counts().running = tally.running().OfService(service.id());
   }
 
   Verdict Decide() && {
     is_job_ ? CountJob() : CountService();
     // A one-off job's failure is the exit code of a user's command, and no problem of the cluster.
-    if (jobs::IsOneOff(service_.spec())) {
+    if (model::Of(service_).IsOneOff()) {
       out_.state = tasks_.live == 0 && !tasks_.failed.empty() ? State::kStopped : Progress();
       out_.progress = out_.state;
       return std::move(out_);
@@ -268,10 +265,9 @@ class Judgement {
   }
 
   void FindSlotOnUnreachableNode() {
-    const bool runs_once = slots::NeverRestarts(service_.spec().task());
+    const bool runs_once = model::Of(service_).restart().never();
     if (is_global_ || tasks_.live <= counts().running || !(runs_once || is_job_)) return;
-    (void)view_.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
-      const auto& node = static_cast<const pb::Node&>(*message);
+    (void)view_.ForEach<pb::Node>(By::All(), [&](const pb::Node& node) {
       if (!(runs_once ? slots::KeepsTasks(node) : slots::IsInMassLoss(node))) return true;
       (void)view_.FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {
         if (task->service_id == service_.id() && IsLive(*task) && IsCurrent(*task))
@@ -396,14 +392,12 @@ Verdict Judge(std::shared_ptr<const pb::Service> service, const Tally& tally, co
 }
 
 bool HasFailed(const Task& task) {
-  return HasFailed(task.status.state, IterationOf(task).has_value(), *task.spec,
-                   *task.service_annotations,
+  return HasFailed(task.status.state, model::Of(task),
                    task.endpoint ? *task.endpoint : pb::Endpoint::default_instance());
 }
 
 bool HasFailed(const pb::Task& task) {
-  return HasFailed(task.status().state(), task.has_job_iteration(), task.spec(),
-                   task.service_annotations(), task.endpoint());
+  return HasFailed(task.status().state(), model::Of(task), task.endpoint());
 }
 
 }  // namespace swarm::task_counts

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "fakes/world.h"
+#include "model/service.h"
 #include "support/counting_store.h"
 #include "swarm/times.h"
 #include "task_counts/monitor.h"
@@ -51,7 +52,7 @@ class VerdictTest : public testing::Test {
       task.node_id = node;
       task.status.err = error;
       if (IsTerminal(state)) task.desired_state = pb::SHUTDOWN;
-      if (!IsJob(service->spec())) return;
+      if (!model::Of(service->spec()).IsJob()) return;
       auto extras = std::make_shared<TaskExtras>();
       extras->has_job_iteration = true;
       extras->job_iteration = service->job_status().job_iteration().index();

@@ -1,6 +1,5 @@
 #include "decompressor.h"
 
-#include <archive.h>
 #include <isa-l/crc.h>
 #include <isa-l/igzip_lib.h>
 #include <unistd.h>
@@ -15,6 +14,7 @@
 
 #include "progress.h"
 #include "system.h"
+#include "tar/reader.h"
 
 namespace swarm::images::helper {
 namespace {
@@ -181,37 +181,25 @@ class Zstd final : public Decompressor {
 class OtherFormat final : public Decompressor {
  public:
   explicit OtherFormat(CompressedFile file) : file_(std::move(file)) {
-    // Any result but ARCHIVE_OK means that libarchive would run an external decompressor.
-    for (const auto support : {archive_read_support_filter_bzip2, archive_read_support_filter_xz}) {
-      if (support(archive_.get()) != ARCHIVE_OK)
-        Fail(kHelperCannotWork, "libarchive was built without bzip2 or xz");
-    }
-    archive_read_support_format_raw(archive_.get());
-    archive_read_support_format_empty(archive_.get());
-    const auto feed = [](archive*, void* from, const void** buffer) {
-      const std::string_view bytes = static_cast<CompressedFile*>(from)->Peek();
-      static_cast<CompressedFile*>(from)->Consume(bytes.size());
-      *buffer = bytes.data();
-      return static_cast<la_ssize_t>(bytes.size());
-    };
-    if (archive_read_open(archive_.get(), &file_, nullptr, feed, nullptr) != ARCHIVE_OK)
-      FailToRead(archive_.get());
-    archive_entry* entry = nullptr;
-    const int result = archive_read_next_header(archive_.get(), &entry);
-    empty_ = result == ARCHIVE_EOF;
-    if (!empty_ && result != ARCHIVE_OK) FailToRead(archive_.get());
+    empty_ = reader_.Next() == nullptr;
+    if (reader_.failed()) FailToRead(reader_);
   }
 
   std::size_t Read(std::span<char> out) override {
-    const la_ssize_t size = empty_ ? 0 : archive_read_data(archive_.get(), out.data(), out.size());
-    if (size < 0) FailToRead(archive_.get());
-    return static_cast<std::size_t>(size);
+    const std::size_t size = empty_ ? 0 : reader_.Read(out);
+    if (reader_.failed()) FailToRead(reader_);
+    return size;
   }
 
  private:
+  std::string_view Feed() {
+    const std::string_view bytes = file_.Peek();
+    file_.Consume(bytes.size());
+    return bytes;
+  }
+
   CompressedFile file_;
-  const std::unique_ptr<archive, decltype(&archive_read_free)> archive_{archive_read_new(),
-                                                                        archive_read_free};
+  tar::Reader reader_{[this] { return Feed(); }, tar::kRaw | tar::kEmpty | tar::kBzip2 | tar::kXz};
   bool empty_ = false;
 };
 

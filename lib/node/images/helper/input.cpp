@@ -3,17 +3,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "system.h"
+#include "tar/names.h"
 
 namespace swarm::images::helper {
-namespace {
-
-constexpr std::size_t kTarBlock = 512;
-
-}  // namespace
 
 std::string_view Input::Next() {
   if (ended_) return {};
@@ -41,8 +36,8 @@ std::string_view TarReader::Feed() {
   chunk_start_ += static_cast<std::int64_t>(chunk_.size());
   chunk_ = input_.Next();
   size_ += static_cast<std::int64_t>(chunk_.size());
-  if (const std::size_t rest = chunk_.size() % kTarBlock; rest != 0) {
-    chunk_ = padded_.assign(chunk_).append(kTarBlock - rest, '\0');
+  if (const std::size_t rest = chunk_.size() % tar::kRecordBytes; rest != 0) {
+    chunk_ = padded_.assign(chunk_).append(tar::kRecordBytes - rest, '\0');
   }
   return chunk_;
 }
@@ -56,38 +51,22 @@ void TarReader::OpenAt(std::int64_t position) {
   if (position < chunk_start_) Fail(kHelperCannotWork, "libarchive has read beyond a header");
   replay_ = chunk_.substr(static_cast<std::size_t>(position - chunk_start_));
   start_ = position;
-  archive_read_free(std::exchange(archive_, archive_read_new()));
-  const auto feed = [](archive*, void* self, const void** buffer) {
-    const std::string_view bytes = static_cast<TarReader*>(self)->Feed();
-    *buffer = bytes.data();
-    return static_cast<la_ssize_t>(bytes.size());
-  };
-  archive_read_support_format_tar(archive_);
-  archive_read_support_format_empty(archive_);
-  // Turn off "mac-ext". With it, some versions of libarchive treat files whose names begin with
-  // "._" as metadata of macOS.
-  archive_read_set_format_option(archive_, "tar", "mac-ext", nullptr);
-  if (archive_read_open(archive_, this, nullptr, feed, nullptr) != ARCHIVE_OK) FailToRead(archive_);
+  reader_.emplace([this] { return Feed(); }, tar::kEmpty);
+  if (reader_->failed()) FailToRead(*reader_);
 }
 
 archive_entry* TarReader::NextEntry() {
   if (std::exchange(has_bogus_size_, false)) OpenAt(Position());
-  archive_entry* entry = nullptr;
-  const int result = archive_read_next_header(archive_, &entry);
-  if (result == ARCHIVE_EOF) {
+  archive_entry* entry = reader_->Next();
+  if (reader_->failed() || reader_->HasMalformedPaxHeader()) FailToRead(*reader_);
+  if (entry == nullptr) {
     // Two empty blocks mark the end. libarchive stops at the first, and would drop any later
     // entries.
-    const std::int64_t mark = Position() - start_ - archive_read_header_position(archive_);
-    if (mark == static_cast<std::int64_t>(kTarBlock) && Position() < size_) {
+    if (reader_->EndMarkBytes() == tar::kRecordBytes && Position() < size_) {
       Fail(kHelperBadArchive, "it is damaged: it has an empty block in place of a header");
     }
     return nullptr;
   }
-  // libarchive warns of names that are not ASCII, and leaves their bytes as they are.
-  if (result != ARCHIVE_OK && result != ARCHIVE_WARN) FailToRead(archive_);
-  // libarchive also only warns when it drops a pax header, and with it the entry's name.
-  const char* warning = result == ARCHIVE_WARN ? archive_error_string(archive_) : nullptr;
-  if (warning != nullptr && std::strstr(warning, "malformed pax") != nullptr) FailToRead(archive_);
   CheckComplete(Position());
   // Only regular files have content, whatever a header says. libarchive would skip the next entries
   // as if they were this entry's content.
@@ -97,15 +76,12 @@ archive_entry* TarReader::NextEntry() {
 }
 
 bool TarReader::NextBlock(std::string_view& bytes, std::int64_t& offset) {
-  const void* data = nullptr;
-  std::size_t size = 0;
-  la_int64_t at = 0;
-  const int result = archive_read_data_block(archive_, &data, &size, &at);
-  if (result == ARCHIVE_EOF) return false;
-  if (result != ARCHIVE_OK) FailToRead(archive_);
-  CheckComplete(Position() + static_cast<std::int64_t>(size));
-  bytes = {static_cast<const char*>(data), size};
-  offset = at;
+  const auto block = reader_->NextBlock();
+  if (reader_->failed()) FailToRead(*reader_);
+  if (!block) return false;
+  CheckComplete(Position() + std::ssize(block->bytes));
+  bytes = block->bytes;
+  offset = block->offset;
   return true;
 }
 
@@ -121,17 +97,13 @@ std::vector<std::string> ComponentsOf(std::string_view path) {
 
 std::string CleanPath(const char* name) {
   if (name == nullptr) Fail(kHelperBadArchive, "an entry has no name");
-  std::string out;
-  for (const std::string& part : ComponentsOf(name)) {
-    if (part != "..") {
-      out.append("/").append(part);
-    } else if (out.empty()) {
-      Fail(kHelperBadArchive,
-           "the name " + std::string(name).substr(0, 200) + " leads out of the archive");
-    } else {
-      out.resize(out.rfind('/'));
-    }
+  const auto parts = tar::PartsOf(name, tar::DotDot::kResolve);
+  if (!parts) {
+    Fail(kHelperBadArchive,
+         "the name " + std::string(name).substr(0, 200) + " leads out of the archive");
   }
+  std::string out;
+  for (const std::string& part : *parts) out.append("/").append(part);
   return out;
 }
 

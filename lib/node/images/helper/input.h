@@ -1,18 +1,19 @@
 // Reads an archive, compressed or not.
 #pragma once
 
-#include <archive.h>
 #include <archive_entry.h>
 #include <unistd.h>
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "decompressor.h"
 #include "sha256.h"
+#include "tar/reader.h"
 
 namespace swarm::images::helper {
 
@@ -40,7 +41,6 @@ class Input {
 class TarReader {
  public:
   explicit TarReader(Input& input) : input_(input) { OpenAt(0); }
-  ~TarReader() { archive_read_free(archive_); }
   TarReader(const TarReader&) = delete;
   TarReader& operator=(const TarReader&) = delete;
 
@@ -54,11 +54,11 @@ class TarReader {
   // Starts a new libarchive reader at `position`, which lies within chunk_.
   void OpenAt(std::int64_t position);
   std::string_view Feed();
-  std::int64_t Position() const { return start_ + archive_filter_bytes(archive_, 0); }
+  std::int64_t Position() const { return start_ + reader_->Position(); }
   void CheckComplete(std::int64_t end) const;
 
   Input& input_;
-  archive* archive_ = nullptr;
+  std::optional<tar::Reader> reader_;
   std::int64_t start_ = 0;   // the position at which the current libarchive reader began
   std::string_view chunk_;   // the bytes last read from the input, with padding
   std::string_view replay_;  // the part of chunk_ that a new reader gets first

@@ -76,7 +76,7 @@ void SetOwnerModeAndAttributes(archive_entry* entry, const std::string& path) {
   const void* value = nullptr;
   std::size_t size = 0;
   archive_entry_xattr_reset(entry);
-  while (archive_entry_xattr_next(entry, &name, &value, &size) == ARCHIVE_OK) {
+  while (archive_entry_xattr_next(entry, &name, &value, &size) == 0) {
     SetAttribute(path, name, value, size);
   }
 }

@@ -1,7 +1,5 @@
 // swarm-unpack reads archives, so that the image store never parses one. See helper_protocol.h.
 #include <fcntl.h>
-#include <iconv.h>
-#include <langinfo.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -19,6 +17,7 @@
 #include "pack.h"
 #include "progress.h"
 #include "system.h"
+#include "tar/reader.h"
 
 namespace swarm::images::helper {
 namespace {
@@ -46,9 +45,7 @@ void UnpackLayer(std::uint64_t reserve, const std::string& folder, const base::F
   // them from the archive. So use OpenSSL (in Input) and iconv, which libarchive calls, before the
   // chroot.
   Input input(archive.get(), true);
-  iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
-  Check(reinterpret_cast<std::intptr_t>(converter) == -1 ? -1 : iconv_close(converter), "load",
-        "iconv");
+  Check(tar::LoadCharacterSets() ? 0 : -1, "load", "iconv");
   if (fchdir(root.get()) != 0 || chroot(".") != 0) {
     Fail(kHelperCannotWork, "unpacking needs permission to call chroot; run swarmd as root");
   }

@@ -20,10 +20,8 @@ void Fail(HelperExit code, const std::string& why) {
   _exit(code);
 }
 
-void FailToRead(archive* from) {
-  const char* why = archive_error_string(from);
-  Fail(kHelperBadArchive,
-       std::string("it is not a complete tar archive: ") + (why ? why : "it is damaged"));
+void FailToRead(const tar::Reader& from) {
+  Fail(kHelperBadArchive, "it is not a complete tar archive: " + from.Why("it is damaged"));
 }
 
 int Check(int result, std::string_view action, std::string_view path) {

@@ -1,19 +1,18 @@
 // Output, error handling and disk writes for swarm-unpack.
 #pragma once
 
-#include <archive.h>
-
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "helper_protocol.h"
+#include "tar/reader.h"
 
 namespace swarm::images::helper {
 
 void PrintField(std::string_view field);
 [[noreturn]] void Fail(HelperExit code, const std::string& why);
-[[noreturn]] void FailToRead(archive* from);
+[[noreturn]] void FailToRead(const tar::Reader& from);
 // Fails with errno's text if `result` is negative. Otherwise returns `result`.
 int Check(int result, std::string_view action, std::string_view path);
 

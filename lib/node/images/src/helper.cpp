@@ -24,7 +24,7 @@ constexpr std::size_t kLongestHelperOutput = 16 << 20;
 
 // Reads the output of swarm-unpack. Kills the process if it hangs, because every task that needs
 // the layer waits for it.
-std::vector<std::string> ReadFields(int from, pid_t program, bool* hung) {
+std::vector<std::string> ReadFields(int from, const base::ChildProcess& program, bool* hung) {
   constexpr int kHangCheckMilliseconds = 5000;
   using base::HangDetector;
   HangDetector detector;
@@ -32,7 +32,7 @@ std::vector<std::string> ReadFields(int from, pid_t program, bool* hung) {
   while (text.size() < kLongestHelperOutput && !*hung) {
     pollfd readable{from, POLLIN, 0};
     if (TEMP_FAILURE_RETRY(poll(&readable, 1, kHangCheckMilliseconds)) == 0) {
-      *hung = detector.Look(base::ThreadsOfTree(program)) == HangDetector::Verdict::kHung;
+      *hung = detector.Look(base::ThreadsOfTree(program.pid())) == HangDetector::Verdict::kHung;
       continue;
     }
     char buffer[16384];
@@ -40,7 +40,7 @@ std::vector<std::string> ReadFields(int from, pid_t program, bool* hung) {
     if (size <= 0) break;
     text.append(buffer, static_cast<std::size_t>(size));
   }
-  if (*hung) kill(program, SIGKILL);
+  if (*hung) program.Signal(SIGKILL);
   auto fields = base::Split(text, '\0');
   fields.pop_back();
   return fields;
@@ -61,37 +61,29 @@ Result<std::vector<std::string>> Helper::Run(const std::string& command,
 Result<std::unique_ptr<HelperProcess>> Helper::Start(const std::string& command,
                                                      const std::vector<std::string>& arguments,
                                                      int input, int third) const {
-  int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("make a pipe for", program_);
-  base::Fd reading(ends[0]);
-  const base::Fd writing(ends[1]);
+  base::Fd reading;
+  base::Fd writing;
+  if (!base::MakePipe(reading, writing)) return SystemError("make a pipe for", program_);
   base::SpawnOptions helper;
   helper.command = {program_, command, std::to_string(disk_.MeasureSpace().reserve)};
   helper.command.insert(helper.command.end(), arguments.begin(), arguments.end());
   helper.descriptors = {input, writing.get(), STDERR_FILENO};
   static_assert(kHelperOutputFile == STDERR_FILENO + 1 && kHelperProgress == STDERR_FILENO + 1);
   if (third >= 0) helper.descriptors.push_back(third);
-  const pid_t pid = base::Spawn(std::move(helper));
-  if (pid < 0) return SystemError("run", program_);
-  return std::make_unique<HelperProcess>(disk_, program_, pid, std::move(reading));
-}
-
-HelperProcess::~HelperProcess() {
-  if (pid_ < 0) return;
-  kill(pid_, SIGKILL);
-  base::WaitForChild(pid_);
+  base::ChildProcess process = base::Spawn(std::move(helper));
+  if (!process) return SystemError("run", program_);
+  return std::make_unique<HelperProcess>(disk_, program_, std::move(process), std::move(reading));
 }
 
 Result<std::vector<std::string>> HelperProcess::Wait(const std::stop_token& stop) {
-  const pid_t pid = std::exchange(pid_, -1);
   std::vector<std::string> fields;
   bool hung = false;
   {
-    const std::stop_callback on_stop(stop, [pid] { kill(pid, SIGKILL); });
-    fields = ReadFields(output_.get(), pid, &hung);
+    const std::stop_callback on_stop(stop, [this] { process_.Signal(SIGKILL); });
+    fields = ReadFields(output_.get(), process_, &hung);
   }
   output_.Reset();
-  const int status = base::WaitForChild(pid);
+  const int status = process_.Wait();
   if (status < 0) return SystemError("wait for", program_);
   if (stop.stop_requested()) return Stopped();
   if (hung) return Status(Code::kInternal, program_ + " hung and was killed; try again");

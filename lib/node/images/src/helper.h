@@ -1,14 +1,13 @@
 // Runs swarm-unpack, the program that reads and writes archives for the image store.
 #pragma once
 
-#include <sys/types.h>
-
 #include <memory>
 #include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/child_process.h"
 #include "base/fd.h"
 #include "disk.h"
 #include "swarm/status.h"
@@ -18,11 +17,8 @@ namespace swarm::images {
 // A running swarm-unpack. The destructor kills the process. Threading: [blocking].
 class HelperProcess {
  public:
-  HelperProcess(Disk& disk, const std::string& program, pid_t pid, base::Fd output)
-      : disk_(disk), program_(program), pid_(pid), output_(std::move(output)) {}
-  ~HelperProcess();
-  HelperProcess(const HelperProcess&) = delete;
-  HelperProcess& operator=(const HelperProcess&) = delete;
+  HelperProcess(Disk& disk, const std::string& program, base::ChildProcess process, base::Fd output)
+      : disk_(disk), program_(program), process_(std::move(process)), output_(std::move(output)) {}
 
   // Waits for the process, and returns the fields that it printed. Returns InvalidArgument if the
   // archive is at fault. Call it only once.
@@ -31,7 +27,7 @@ class HelperProcess {
  private:
   Disk& disk_;
   const std::string& program_;
-  pid_t pid_;  // -1 once it has been waited for
+  base::ChildProcess process_;
   base::Fd output_;
 };
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "swarm/status.h"
+#include "tar/error.h"
 
 namespace swarm::supervisor::copy {
 
@@ -17,6 +18,12 @@ struct Owner {
 [[noreturn]] void Fail(Code code, const std::string& why);
 // Prints that `action` on `path` failed with the errno value `error`, and exits.
 [[noreturn]] void Fail(int error, const char* action, const std::string& path);
+inline void Check(const tar::Outcome& outcome) {
+  if (outcome) return;
+  const tar::Error& error = outcome.error();
+  if (error.number != 0) Fail(error.number, error.action, error.path);
+  Fail(error.code, error.message);
+}
 
 // Writes an archive of `path` to standard output. `own_files` is the folder /proc/self/fd.
 void Pack(const std::string& path, int own_files);

@@ -13,8 +13,6 @@
 //
 // The exit code is a Code of swarm/status.h, and the reason is on standard error.
 #include <fcntl.h>
-#include <iconv.h>
-#include <langinfo.h>
 #include <linux/capability.h>
 #include <sched.h>
 #include <sys/prctl.h>
@@ -32,6 +30,7 @@
 
 #include "copy.h"
 #include "supervisor/system.h"
+#include "tar/reader.h"
 
 namespace swarm::supervisor::copy {
 namespace {
@@ -46,13 +45,10 @@ bool KeepOnlyRightsToFiles() {
 }
 
 void EnterContainer(int mounts) {
-  // Load iconv now. libarchive calls it, and it would otherwise load its modules from the
-  // container.
-  iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
   // setns fails if another thread shares the working directory, as ThreadSanitizer's thread does.
   // unshare(CLONE_FS) ends that sharing.
-  if (reinterpret_cast<std::intptr_t>(converter) == -1 || iconv_close(converter) != 0 ||
-      unshare(CLONE_FS) != 0 || setns(mounts, CLONE_NEWNS) != 0 || !KeepOnlyRightsToFiles()) {
+  if (!tar::LoadCharacterSets() || unshare(CLONE_FS) != 0 || setns(mounts, CLONE_NEWNS) != 0 ||
+      !KeepOnlyRightsToFiles()) {
     Fail(Code::kInternal, WithErrno("cannot enter the container's files"));
   }
   close(mounts);

@@ -63,9 +63,11 @@ void LogShipping::StartProgram() {
     return Fail(WithErrno("cannot make a socket"));
   base::Fd ours(ends[0]);
   const base::Fd theirs(ends[1]);
-  if (base::Spawn({.command = {program_},
-                   .environment = settings_,
-                   .descriptors = {theirs.get(), base::kDevNull, base::kDevNull}}) < 0) {
+  // The supervisor reaps all of its children.
+  if (!base::Spawn({.command = {program_},
+                    .environment = settings_,
+                    .descriptors = {theirs.get(), base::kDevNull, base::kDevNull},
+                    .outlives_owner = true})) {
     return Fail(WithErrno("cannot run " + program_));
   }
   socket_ = std::move(ours);

@@ -66,6 +66,7 @@ void OutputLog::Note(std::string_view text) {
 // Returns a timestamp that never decreases, even if the machine's clock is set back.
 std::string OutputLog::Stamp() {
   last_time_ = std::max(last_time_, clock_());
+  // base::TimeText would cost each container's supervisor 16 KB of private memory.
   const time_t seconds = last_time_ / 1'000'000'000;
   tm parts{};
   gmtime_r(&seconds, &parts);

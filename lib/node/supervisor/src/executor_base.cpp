@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "conditions/task_notes.h"
 #include "supervisor/machine.h"
 #include "supervisor/process_controller.h"
 
@@ -106,7 +107,7 @@ Result<std::unique_ptr<Controller>> ExecutorBase::NewController(
     return Status(Code::kInvalidArgument, "\"" + id + "\" is not a task id");
   }
   // This runs before any operation of the task or its successor, and before the next volume list.
-  if (volumes::AdoptsSlotVolumes(task)) {
+  if (conditions::SlotVolumesOf(task) == conditions::SlotVolumes::kAdopt) {
     core_->loop()->Post([this, task = task] {
       const Status adopted =
           core_->volume_folders().AdoptAnonymousVolumes(task, PlannedMounts(task));

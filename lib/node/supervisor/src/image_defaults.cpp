@@ -1,5 +1,6 @@
 #include "supervisor/image_defaults.h"
 
+#include "model/paths.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::supervisor {
@@ -38,7 +39,7 @@ pb::Task WithImageDefaults(pb::Task task, const images::ImageConfig& image) {
   environment.insert(environment.end(), spec.env().begin(), spec.env().end());
   spec.mutable_env()->Assign(environment.begin(), environment.end());
   if (spec.user().empty()) spec.set_user(image.user);
-  spec.set_dir(volumes::CleanPath(spec.dir().empty() ? image.working_dir : spec.dir()));
+  spec.set_dir(model::CleanPath(spec.dir().empty() ? image.working_dir : spec.dir()));
   if (spec.stop_signal().empty()) spec.set_stop_signal(image.stop_signal);
   if (image.healthcheck) MergeHealthCheck(*image.healthcheck, spec.mutable_healthcheck());
   volumes::AddImageVolumes(image.volumes, &spec);

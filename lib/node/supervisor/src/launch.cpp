@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/child_process.h"
+#include "conditions/reboot.h"
 #include "supervisor/proc_stat.h"
 
 namespace swarm::supervisor {
@@ -38,7 +39,8 @@ Result<LaunchedHelper> Launch(const std::string& helper, const std::string& fold
   // Nothing of the task's environment reaches the helper, which may have more rights.
   out.pid = base::Spawn({.command = {helper, folder},
                          .descriptors = {input.get(), client ? client.get() : base::kDevNull,
-                                         out.messages.get(), lock.get()}});
+                                         out.messages.get(), lock.get()}})
+                .Release();
   if (out.pid < 0) return Status(Code::kResourceExhausted, WithErrno("cannot run " + helper));
   return out;
 }
@@ -52,12 +54,12 @@ std::string Finish(LaunchedHelper helper) {
 }
 
 void SignalProcess(const ProcessRecord& record, int signal) {
-  if (record.process <= 1 || record.boot_id != BootId()) return;
+  if (record.process <= 1 || conditions::HasRebooted(record.boot_id, BootId())) return;
   SignalVerified(record.process, record.process_start, signal);
 }
 
 void KillTask(const ProcessRecord& record) {
-  if (record.process <= 1 || record.boot_id != BootId()) return;
+  if (record.process <= 1 || conditions::HasRebooted(record.boot_id, BootId())) return;
   if (StartTimeOf(record.process) == record.process_start) kill(-record.process, SIGKILL);
   SignalVerified(record.process, record.process_start, SIGKILL);
 }

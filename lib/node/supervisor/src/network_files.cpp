@@ -4,6 +4,7 @@
 #include <sstream>
 #include <string_view>
 
+#include "conditions/task_notes.h"
 #include "slots/hostname.h"
 
 namespace swarm::supervisor {
@@ -50,7 +51,8 @@ std::string Line(const std::string& key, const Words& words) {
 std::string HostnameOf(const pb::Task& task) {
   const std::string& wanted = task.spec().container().hostname();
   if (!wanted.empty()) return wanted;
-  const std::string inherited = slots::InheritedHostname(task.annotations());
+  const std::string inherited =
+      conditions::NoteOf(task.annotations(), conditions::SlotNote::kHostname);
   return inherited.empty() ? task.id().substr(0, slots::kDefaultHostnameLength) : inherited;
 }
 

@@ -6,9 +6,8 @@
 #include <chrono>
 #include <utility>
 
+#include "conditions/task_status.h"
 #include "jobs/completion.h"
-#include "reasons/readiness.h"
-#include "reasons/reasons.h"
 #include "supervisor/log_reader.h"
 #include "task_io/messages.h"
 
@@ -307,7 +306,9 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     if (!folder_watch_) WatchFolder();
     const std::string state = folder_.Health().state;
     if (state == "unhealthy" && starting && run_settings_.may_start_unhealthy) {
-      Report(task_io::WithHealthOutput(reasons::kUnhealthyPrefix, folder_.Health().output));
+      Report(task_io::WithHealthOutput(
+          conditions::TextOf(conditions::TaskReason::kUnhealthySinceStart),
+          folder_.Health().output));
     } else if (state == "unhealthy") {
       StopUnhealthy(view);
       return true;
@@ -359,10 +360,10 @@ StepResult ProcessController::Outcome(const ProcessView& view) {
       result.status = {Code::kUnknown, jobs::kStoppedFromOutside};
     return result;
   }
-  std::string text = "task: non-zero exit (" + std::to_string(view.exit.code) + ")";
+  std::string text = conditions::ExitError(view.exit.code);
   if (view.exit.out_of_memory) {
-    text = reasons::OutOfMemoryError(view.exit.code,
-                                     view.exit.code == 128 + SIGKILL && user_signal_ != SIGKILL);
+    text = conditions::OutOfMemoryError(view.exit.code,
+                                        view.exit.code == 128 + SIGKILL && user_signal_ != SIGKILL);
     const std::int64_t limit = run_settings_.memory_limit;
     if (limit > 0) text += ", its limit is " + FormatBytes(limit);
   }

@@ -5,10 +5,7 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "jobs/completion.h"
-#include "jobs/one_off.h"
-#include "reasons/readiness.h"
-#include "swarm/times.h"
+#include "model/service.h"
 
 namespace swarm::supervisor {
 namespace {
@@ -59,11 +56,7 @@ Status CheckPlatform(const pb::ContainerSpec& container) {
     return Unsupported("isolation hyperv");
   }
   if (container.privileges().has_credential_spec()) return Unsupported("a credential spec");
-  const auto& selinux = container.privileges().selinux_context();
-  if (!selinux.user().empty() || !selinux.role().empty() || !selinux.type().empty() ||
-      !selinux.level().empty()) {
-    return Unsupported("an SELinux context of its own");
-  }
+  if (HasSelinuxLabel(container)) return Unsupported("an SELinux context of its own");
   return Status::Ok();
 }
 
@@ -71,9 +64,7 @@ Status SetUpStop(const pb::ContainerSpec& container, TaskRunSettings* out) {
   if (!container.stop_signal().empty()) {
     SWARM_ASSIGN_OR_RETURN(out->stop_signal, ParseSignal(container.stop_signal()));
   }
-  if (container.has_stop_grace_period()) {
-    out->grace = ToDuration(container.stop_grace_period());
-  }
+  out->grace = model::GraceOf(container);
   return Status::Ok();
 }
 
@@ -100,6 +91,11 @@ Status SetUpHostPorts(const pb::Task& task, TaskRunSettings* out) {
   return Status::Ok();
 }
 
+bool HasSelinuxLabel(const pb::ContainerSpec& container) {
+  const auto& selinux = container.privileges().selinux_context();
+  return !(selinux.user() + selinux.role() + selinux.type() + selinux.level()).empty();
+}
+
 Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   const pb::ContainerSpec& container = task.spec().container();
   SWARM_RETURN_IF_ERROR(CheckPlatform(container));
@@ -122,9 +118,10 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   SWARM_RETURN_IF_ERROR(SetUpFiles(container, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan));
   SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->run_settings));
-  out->run_settings.may_start_unhealthy = reasons::MayStartUnhealthy(task.service_annotations());
-  out->run_settings.may_complete = jobs::MayComplete(task.service_annotations());
-  out->run_settings.one_off = jobs::IsOneOff(task);
+  const model::Workload service = model::Of(task);
+  out->run_settings.may_start_unhealthy = service.Value(option::kMayStartUnhealthy);
+  out->run_settings.may_complete = service.Value(option::kMayComplete);
+  out->run_settings.one_off = service.IsOneOff();
   out->run_settings.terminal = container.tty();
   out->run_settings.health = !plan.health.command.empty();
   out->run_settings.memory_limit = task.spec().resources().limits().memory_bytes();

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <filesystem>
 
+#include "conditions/task_notes.h"
+#include "model/paths.h"
 #include "mount_options/tmpfs.h"
 #include "privileges/docker_socket.h"
 #include "supervisor/setup.h"
@@ -21,7 +23,7 @@ bool StaysInside(const std::string& path) {
 }
 
 bool ContainsStateFolder(const std::string& source, const NodeRules& rules) {
-  std::string prefix = volumes::CleanPath(source);
+  std::string prefix = model::CleanPath(source);
   if (prefix != "/") prefix += '/';
   std::error_code ignored;
   const std::string real = std::filesystem::canonical(rules.state_dir, ignored);
@@ -116,7 +118,7 @@ Status SetUpMount(const pb::Mount& mount, const pb::Task& task, int number, cons
       }
       // A borrowed folder is another executor's volume. Treat it as a volume, so that it is owned
       // by the user of the first task that writes to it.
-      const bool borrowed = !rules.containers && volumes::IsBorrowed(task, mount.source());
+      const bool borrowed = !rules.containers && conditions::IsBorrowed(task, mount.source());
       out->kind = borrowed ? PlanMount::Kind::kVolume : PlanMount::Kind::kBind;
       SWARM_ASSIGN_OR_RETURN(const std::string socket,
                              privileges::SocketOfTask(task, rules.docker_socket));

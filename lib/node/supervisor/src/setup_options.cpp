@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/units.h"
+#include "model/mount.h"
 #include "supervisor/setup.h"
 
 namespace swarm::supervisor {
@@ -52,8 +53,8 @@ Status SetUpVolumeDriver(const NodeVolume& volume, PlanMount* out) {
       return Unsupported("the volume option \"" + key + "\" (only type, device and o)");
     }
   }
-  const bool binds =
-      volumes::HasMountFlag(volume, "bind") || volumes::HasMountFlag(volume, "rbind");
+  const bool binds = model::HasMountFlag(volume.options(), "bind") ||
+                     model::HasMountFlag(volume.options(), "rbind");
   // mount(2) ignores the type for a bind mount.
   if (binds) out->type = "none";
   if (volume.options_size() > 0 && (out->type.empty() || out->device.empty())) {

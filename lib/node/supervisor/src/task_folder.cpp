@@ -10,6 +10,7 @@
 #include <sstream>
 #include <vector>
 
+#include "conditions/reboot.h"
 #include "supervisor/proc_stat.h"
 #include "supervisor/system.h"
 
@@ -104,7 +105,7 @@ ProcessView TaskFolder::InspectOnce() {
     view.state = ProcessState::kLost;
     if (record.ok()) {
       view.record = *std::move(record);
-      const bool alive = view.record.boot_id == BootId() &&
+      const bool alive = !conditions::HasRebooted(view.record.boot_id, BootId()) &&
                          StartTimeOf(view.record.supervisor) == view.record.supervisor_start;
       if (alive) {
         view.state = files_->Exists(file("unconnected")) ? ProcessState::kUnconnected

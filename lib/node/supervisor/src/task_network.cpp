@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "attachment/host_gateway.h"
-#include "privileges/network_mode.h"
+#include "model/service.h"
 #include "supervisor/network_files.h"
 #include "supervisor/system.h"
 #include "supervisor/task_names.h"
@@ -97,7 +97,7 @@ Status CheckAllCarried(const TaskNetworks& networks, const pb::Task& task) {
 }
 
 TaskNetwork::TaskNetwork(TaskNetworks* networks, std::shared_ptr<const pb::Task> task)
-    : networks_(privileges::HasNoNetwork(task->spec()) ? nullptr : networks),
+    : networks_(model::Of(*task).HasNoNetwork() ? nullptr : networks),
       task_id_(task->id()),
       on_cluster_network_(networks_ != nullptr && networks_->Carries(*task)),
       task_(std::move(task)) {}

@@ -14,11 +14,12 @@
 
 #include "base/encoding.h"
 #include "base/strings.h"
+#include "model/mount.h"
 #include "supervisor/system.h"
 #include "swarm/times.h"
-#include "volumes/helper_protocol.h"
 #include "volumes/image_files.h"
 #include "volumes/task_mounts.h"
+#include "volumes/temporary_folder.h"
 
 namespace swarm::supervisor {
 namespace {
@@ -128,7 +129,8 @@ NodeVolume VolumeFolders::Describe(NodeVolume record) const {
       record.set_warning(volumes::kShadowedWarning);
     }
   }
-  record.set_path(record.options().empty() ? PathOf(record.name()) : volumes::BoundFolder(record));
+  record.set_path(record.options().empty() ? PathOf(record.name())
+                                           : model::BoundFolder(record.driver(), record.options()));
   return record;
 }
 
@@ -174,7 +176,7 @@ void VolumeFolders::Adopt(const NodeVolume& mounted) {
     record.set_warning(
         "it was also mounted with another device, but a mount without options gets the first; give "
         "each device a volume name of its own");
-  } else if (!mounted.options().empty() && !volumes::HasMountFlag(mounted, "ro")) {
+  } else if (!mounted.options().empty() && !model::HasMountFlag(mounted.options(), "ro")) {
     // Update the options, because a password in them may have changed.
     *record.mutable_options() = mounted.options();
   }
@@ -204,7 +206,7 @@ Status VolumeFolders::AdoptAnonymousVolumes(const pb::Task& task,
       mount.set_type(pb::Mount::VOLUME);
       mount.set_target("/volume-" + name);
     }
-    if (!mount.source().empty() || !volumes::IsPlainVolume(mount)) continue;
+    if (!mount.source().empty() || !model::Mount(mount).IsPlainVolume()) continue;
     const NodeVolume volume = volumes::VolumeOf(volumes::WithSlotSource(task, mount));
     adoptions_.push_back(
         {task.id(), parent + name, known ? volume : volumes::SpareVolume(volume, task.id())});

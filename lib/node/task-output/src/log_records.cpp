@@ -1,46 +1,24 @@
 #include "task_output/log_records.h"
 
-#include <time.h>
-
 #include <algorithm>
 #include <charconv>
+
+#include "base/parse_time.h"
+#include "base/time_text.h"
 
 namespace swarm::task_output {
 namespace {
 
 constexpr std::uint64_t kBlock = 64 << 10;
 
-// Parses "2026-01-31T12:00:00.000000001Z", which always has this length.
-std::optional<std::int64_t> ParseTime(std::string_view text) {
-  constexpr std::string_view kShape = "dddd-dd-ddTdd:dd:dd.dddddddddZ";
-  if (text.size() != kShape.size()) return std::nullopt;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const bool digit = text[i] >= '0' && text[i] <= '9';
-    if (kShape[i] == 'd' ? !digit : text[i] != kShape[i]) return std::nullopt;
-  }
-  const auto number = [&](std::size_t at, std::size_t size) {
-    int out = 0;
-    std::from_chars(text.data() + at, text.data() + at + size, out);
-    return out;
-  };
-  tm parts{};
-  parts.tm_year = number(0, 4) - 1900;
-  parts.tm_mon = number(5, 2) - 1;
-  parts.tm_mday = number(8, 2);
-  parts.tm_hour = number(11, 2);
-  parts.tm_min = number(14, 2);
-  parts.tm_sec = number(17, 2);
-  return timegm(&parts) * std::int64_t{1'000'000'000} + number(20, 9);
-}
-
 }  // namespace
 
 std::optional<LogLine> ParseLogRecord(std::string_view record) {
-  constexpr std::size_t kTime = 30;
+  constexpr std::size_t kTime = sizeof "2026-01-31T12:00:00.000000001Z" - 1;
   constexpr std::string_view kNames[] = {" stdout ", " stderr "};
   LogLine out;
-  const auto time = ParseTime(record.substr(0, kTime));
-  if (!time) return std::nullopt;
+  const auto time = base::ParseUnixNanos(record.substr(0, kTime));
+  if (!time || record.size() < kTime) return std::nullopt;
   out.unix_nanos = *time;
   record.remove_prefix(kTime);
   out.standard_error = record.starts_with(kNames[1]);
@@ -56,12 +34,10 @@ std::optional<LogLine> ParseLogRecord(std::string_view record) {
 std::string LogRecordOf(const LogLine& line) {
   constexpr std::size_t kLongestPiece = 16 << 10;
   constexpr std::int64_t kSecond = 1'000'000'000;
-  const time_t seconds = line.unix_nanos / kSecond;
-  tm parts{};
-  char time[32];
-  std::string head(time, strftime(time, sizeof time, "%FT%T.", gmtime_r(&seconds, &parts)));
-  head += std::to_string(kSecond + line.unix_nanos % kSecond).substr(1);
-  head += line.standard_error ? "Z stderr " : "Z stdout ";
+  const std::string head = base::TimeText(line.unix_nanos / kSecond,
+                                          static_cast<std::int32_t>(line.unix_nanos % kSecond),
+                                          base::Fraction::kNineDigits) +
+                           (line.standard_error ? " stderr " : " stdout ");
   std::string out;
   for (std::string_view rest = line.data; !rest.empty();) {
     const std::string_view piece = rest.substr(0, std::min(rest.find('\n'), kLongestPiece));

@@ -1,5 +1,4 @@
 #include "base/crc32c.h"
-#include "base/encoding.h"
 #include "base/strings.h"
 #include "operations.h"
 #include "tree_writer.h"
@@ -41,12 +40,11 @@ struct TreeChecksum {
 
 }  // namespace
 
-void PrintChecksum(const std::string& folder) {
+helper::Summary ChecksumOf(const std::string& folder) {
   if (chdir(folder.c_str()) != 0) Fail(errno, "read " + folder);
   TreeChecksum sum;
   sum.AddEntry(AT_FDCWD, ".");
-  (void)base::WriteAll(1, base::FormatHex(sum.value, 8) + " " + std::to_string(sum.file_bytes) +
-                              " " + std::to_string(sum.disk_bytes) + "\n");
+  return {sum.value, sum.file_bytes, sum.disk_bytes};
 }
 
 }  // namespace swarm::volumes::program

@@ -158,7 +158,7 @@ DatabaseUsers FindDatabaseUsers(const Path& root, const std::vector<Path>& datab
     if (!containers.insert(container).second || out.foreign.size() == kMostForeignWriters) continue;
     std::string name = process.name;
     std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
-    out.foreign.push_back(base::Join({pid, name, container}, ":"));
+    out.foreign.push_back({pid, name, container});
   }
   return out;
 }

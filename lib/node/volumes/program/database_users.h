@@ -2,8 +2,9 @@
 #pragma once
 
 #include <filesystem>
-#include <string>
 #include <vector>
+
+#include "volumes/helper_protocol.h"
 
 namespace swarm::volumes::program {
 
@@ -11,9 +12,9 @@ struct DatabaseUsers {
   // True if a database's folder is a process's working directory, or has a file that is open for
   // writing.
   bool is_served = false;
-  // "PID:NAME:CONTAINER_ID" of such processes, and of those that have the files mounted writable.
+  // Such processes, and those that have the files mounted writable.
   // The processes that swarmd has started are left out, and a container appears once.
-  std::vector<std::string> foreign;
+  std::vector<helper::ForeignWriter> foreign;
 };
 
 // `databases` are `root` itself, or folders below it.

@@ -48,7 +48,6 @@ Place PlaceOf(const std::filesystem::path& path) {
   return {base::Fd(open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY)), path.filename()};
 }
 
-// The member functions return outcome packets: see helper_protocol.h.
 class FolderExchange {
  public:
   FolderExchange(std::string parent, const std::string& part, bool only_checks)
@@ -56,16 +55,16 @@ class FolderExchange {
         part_(base::SplitNonEmpty(part, "/")),
         only_checks_(only_checks) {}
 
-  std::string Prepare(const std::string& volume, const std::string& other) {
+  Outcome Prepare(const std::string& volume, const std::string& other) {
     if (std::ranges::count(part_, "..") > 0)
-      return OutcomePacket(Code::kInvalidArgument, "the path leads out of the volume");
+      return Outcome{Code::kInvalidArgument, "the path leads out of the volume"};
     std::error_code error;
     const std::filesystem::path source = std::filesystem::canonical(volume, error);
-    if (error) return ErrorPacket(error.value(), "read " + volume);
-    if (only_checks_ && !std::filesystem::exists(other, error)) return OutcomePacket(Code::kOk);
+    if (error) return Failure(error.value(), "read " + volume);
+    if (only_checks_ && !std::filesystem::exists(other, error)) return Outcome();
     std::filesystem::create_directories(other, error);
     const std::filesystem::path real = error ? "" : std::filesystem::canonical(other, error);
-    if (error) return ErrorPacket(error.value(), "create " + other);
+    if (error) return Failure(error.value(), "create " + other);
     Place& fresh = places_.emplace_back(PlaceOf(source));
     Place& old = places_.emplace_back(PlaceOf(real));
     // If one side lacks a folder on the path, that folder is swapped as a whole.
@@ -74,59 +73,57 @@ class FolderExchange {
       // A database's files refer to each other and to its log, so they must all be from one
       // instant.
       if (IsDatabaseFolder(old.Path()) || IsDatabaseFolder(fresh.Path())) {
-        return OutcomePacket(
+        return Outcome{
             Code::kFailedPrecondition,
             "the path is within a database's folder, and restoring only a part of that folder "
             "would corrupt the database\nhint: leave out --path. To copy single tables, restore "
             "into a new volume with --as, and start a second server there. "
-            "`swarmctl backup export --path` exports a single file");
+            "`swarmctl backup export --path` exports a single file"};
       }
       for (Place* place : {&fresh, &old})
         *place = {base::Fd(open(place->Path().c_str(), kOpenSubfolder)), name};
     }
-    if (!fresh.folder || !old.folder) return ErrorPacket(errno, "read " + other);
+    if (!fresh.folder || !old.folder) return Failure(errno, "read " + other);
     const bool has_mount =
         IsRealFolder(old.Path()) &&
         (MountOf(old.Path()) != MountOf(old.Folder()) || HasMountBelow(old.Path()));
     // A folder with a mount point is replaced by copying the new files over it. That copy would
     // follow a symbolic link, so the replacement must be a real folder.
     if (has_mount && !IsRealFolder(fresh.Path())) {
-      return OutcomePacket(
-          Code::kFailedPrecondition,
-          "a folder with a mount point can only be replaced by a folder, in " + other);
+      return Outcome{Code::kFailedPrecondition,
+                     "a folder with a mount point can only be replaced by a folder, in " + other};
     }
     if (!has_mount && MountOf(old.Folder()) == MountOf(fresh.Folder())) {
       steps_.push_back({fresh.Path(), old.Path(), other});
-      return OutcomePacket(Code::kOk);
+      return Outcome();
     }
     // A direct rename is impossible, so swap through copies. The old files reach `fresh` before
     // `old` is replaced, so they never exist only in a temporary folder.
     std::string kept;
-    std::string outcome = CopyBeside(old, parent_, &kept);
+    Outcome outcome = CopyBeside(old, parent_, &kept);
     steps_.push_back({kept, fresh.Path(), volume});
     if (has_mount) {
       steps_.push_back({kept, old.Path(), other, fresh.Path()});
-    } else if (IsOk(outcome)) {
+    } else if (outcome.ok()) {
       outcome = CopyBeside(fresh, old.Folder(), &kept);
       steps_.push_back({kept, old.Path(), other});
     }
     return outcome;
   }
 
-  std::string Commit() {
+  Outcome Commit() {
     for (std::size_t done = 0; done < steps_.size(); ++done) {
-      std::string outcome = Apply(steps_[done], false);
-      if (IsOk(outcome)) continue;
+      Outcome outcome = Apply(steps_[done], false);
+      if (outcome.ok()) continue;
       // An overwrite may have begun, so the failed step must be undone too.
       if (!steps_[done].former.empty()) ++done;
       while (done > 0) {
-        if (!IsOk(Apply(steps_[--done], true)))
-          return OutcomePacket(Code::kDataLoss, outcome.substr(1));
+        if (!Apply(steps_[--done], true).ok()) return Outcome{Code::kDataLoss, outcome.message};
       }
       return outcome;
     }
     for (const Place& place : places_) fsync(place.folder.get());
-    return OutcomePacket(Code::kOk);
+    return Outcome();
   }
 
   void CleanUp() const { std::ranges::for_each(temporary_, DeleteTree); }
@@ -141,10 +138,10 @@ class FolderExchange {
     std::string former{};
   };
 
-  std::string Apply(const Step& step, bool undoes) {
+  Outcome Apply(const Step& step, bool undoes) {
     if (step.former.empty()) {
-      return SwapEntries(step.from, step.to) ? OutcomePacket(Code::kOk)
-                                             : ErrorPacket(errno, "replace " + step.display_path);
+      return SwapEntries(step.from, step.to) ? Outcome()
+                                             : Failure(errno, "replace " + step.display_path);
     }
     // The last argument of RunInChild is false, so that the overwrite is not aborted halfway when
     // swarmd exits.
@@ -158,7 +155,7 @@ class FolderExchange {
   }
 
   // Sets `copy` to the path of a copy on the disk of `parent`.
-  std::string CopyBeside(const Place& source, const std::string& parent, std::string* copy) {
+  Outcome CopyBeside(const Place& source, const std::string& parent, std::string* copy) {
     if (only_checks_) {
       return RunInChild([&] {
         if (IsRealFolder(source.Path()))
@@ -168,7 +165,7 @@ class FolderExchange {
     }
     std::string path;
     const base::Fd& lock = locks_.emplace_back(CreateTemporaryFolder(parent, &path));
-    if (!lock) return ErrorPacket(errno, "write a temporary copy");
+    if (!lock) return Failure(errno, "write a temporary copy");
     // Keep the real path, because the program rm has none of this process's descriptors.
     std::error_code ignored;
     temporary_.push_back(std::filesystem::canonical(path, ignored));
@@ -192,14 +189,13 @@ class FolderExchange {
 
 }  // namespace
 
-void Exchange(const std::string& parent, const std::string& part,
-              std::span<const std::string> pairs, bool only_checks) {
+void Exchange(const std::string& parent, const helper::Exchange& request) {
   umask(022);
-  FolderExchange exchange(parent, part, only_checks);
-  std::string outcome = OutcomePacket(Code::kOk);
-  for (; pairs.size() >= 2 && IsOk(outcome); pairs = pairs.subspan(2))
+  FolderExchange exchange(parent, request.part, request.only_checks);
+  Outcome outcome;
+  for (std::span pairs = request.pairs; pairs.size() >= 2 && outcome.ok(); pairs = pairs.subspan(2))
     outcome = exchange.Prepare(pairs[0], pairs[1]);
-  if (IsOk(outcome) && !only_checks) outcome = exchange.Commit();
+  if (outcome.ok() && !request.only_checks) outcome = exchange.Commit();
   exchange.CleanUp();
   ExitWith(outcome);
 }

@@ -8,10 +8,10 @@
 #include <ctime>
 #include <fstream>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "base/crc32c.h"
-#include "base/encoding.h"
 #include "base/strings.h"
 #include "operations.h"
 #include "tree_copy.h"
@@ -35,6 +35,19 @@ std::string ReadWorkFile(const std::string& path) {
   const base::Fd file(open(path.c_str(), O_RDONLY));
   if (!file) Fail(errno, "read " + path);
   return base::ReadAll(file.get());
+}
+
+// What a pass leaves in the file "summary" for its parent process.
+struct PassResult {
+  auto Fields(this auto& m) { return std::tie(m.began, m.summary); }
+  std::int64_t began = 0;
+  helper::Summary summary;
+};
+
+PassResult ReadPassResult(const std::string& work) {
+  const auto result = Decoded<PassResult>(ReadWorkFile(work + "/summary"));
+  if (!result) Fail(EIO, "read " + work + "/summary");
+  return *result;
 }
 
 // Returns nothing if the entry is gone, or is no regular file. The type is checked through O_PATH
@@ -110,9 +123,9 @@ class IndexPass {
     struct stat staging{};
     if (index_.staging_) fstat(index_.staging_.get(), &staging);
     std::ofstream summary(index_.work_ + "/summary");
-    summary << began_ << '\n'
-            << base::FormatHex(checksum_, 8) << ' ' << file_bytes_ << ' ' << disk_bytes_ << ' '
-            << staging.st_blocks * S_BLKSIZE << ' ' << longest_path_;
+    summary << Encoded(PassResult{
+        began_,
+        {checksum_, file_bytes_, disk_bytes_, staging.st_blocks * S_BLKSIZE, longest_path_}});
     if (!list_.flush() || !summary.flush()) Fail(errno, "write to " + index_.work_);
   }
 
@@ -280,7 +293,7 @@ FileIndex::FileIndex(std::string source, std::string work, std::int64_t since, b
 void FileIndex::RunPass(bool is_last) const { IndexPass(*this, is_last).Run(); }
 
 void FileIndex::LoadPass() {
-  std::ifstream(work_ + "/summary") >> settled_until_;
+  settled_until_ = ReadPassResult(work_).began;
   if (!staging_) return;
   list_ = ReadWorkFile(work_ + "/list");
   positions_.clear();
@@ -290,9 +303,7 @@ void FileIndex::LoadPass() {
     positions_[file.inode] = at;
 }
 
-std::string FileIndex::Summary() const {
-  return base::Split(ReadWorkFile(work_ + "/summary"), '\n').back();
-}
+helper::Summary FileIndex::Summary() const { return ReadPassResult(work_).summary; }
 
 namespace {
 

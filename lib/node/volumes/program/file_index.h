@@ -8,6 +8,7 @@
 #include <unordered_map>
 
 #include "base/fd.h"
+#include "volumes/helper_protocol.h"
 
 namespace swarm::volumes::program {
 
@@ -22,8 +23,8 @@ class FileIndex {
   // Call it after each pass but the last.
   void LoadPass();
 
-  // Returns "CHECKSUM FILE_BYTES DISK_BYTES STAGED_BYTES LONGEST_PATH". Call it after any pass.
-  std::string Summary() const;
+  // Call it after any pass.
+  helper::Summary Summary() const;
   // Returns the `since` for the next backup, in seconds. Files with a later ctime may differ from
   // this backup.
   std::int64_t next_since() const { return settled_until_; }

@@ -25,32 +25,31 @@ namespace {
 
 // Unpacks in a child that cannot leave `folder`, and returns its outcome. Only the child reads the
 // archive.
-std::string UnpackInChild(const std::string& folder, const std::string& target) {
-  if (mkdir(folder.c_str(), 0755) != 0) return ErrorPacket(errno, "create " + folder);
+Outcome UnpackInChild(const std::string& folder, const std::string& target) {
+  if (mkdir(folder.c_str(), 0755) != 0) return Failure(errno, "create " + folder);
   return RunInChild([&] {
     closefrom(kControlSocket + 1);
     Unpack(folder, target);
   });
 }
 
-std::string CommitImport(const base::Fd& disk, const std::string& folder,
-                         const std::string& target) {
-  if (ReceivePacket(kControlSocket) != kInputComplete) return OutcomePacket(Code::kCancelled);
-  if (syncfs(disk.get()) != 0) return ErrorPacket(errno, "write the files to the disk");
-  if (!SendPacket(kControlSocket, kStaged)) return OutcomePacket(Code::kCancelled);
-  std::string answer = ReceivePacket(kControlSocket);
-  if (!answer.empty() && answer != OutcomePacket(Code::kOk)) return answer;
+Outcome CommitImport(const base::Fd& disk, const std::string& folder, const std::string& target) {
+  if (!IsInputComplete()) return {Code::kCancelled};
+  if (syncfs(disk.get()) != 0) return Failure(errno, "write the files to the disk");
+  if (!helper::Send(kControlSocket, helper::Staged{})) return {Code::kCancelled};
+  const auto answer = helper::Receive(kControlSocket);
+  if (const auto* refusal = helper::As<Outcome>(answer)) return *refusal;
   // Try a plain rename even without an answer: swarmd may have died just after an engine created
   // the volume, which must not stay empty. That rename succeeds only if the target is missing or
   // empty. Existing data is exchanged only if swarmd has agreed.
   if (rename(folder.c_str(), target.c_str()) != 0 &&
-      (answer.empty() ||
+      (!answer ||
        renameat2(AT_FDCWD, folder.c_str(), AT_FDCWD, target.c_str(), RENAME_EXCHANGE) != 0)) {
-    return ErrorPacket(errno, "replace " + target);
+    return Failure(errno, "replace " + target);
   }
   const base::Fd parent(open((target + "/..").c_str(), O_RDONLY | O_DIRECTORY));
-  if (fsync(parent.get()) != 0) return ErrorPacket(errno, "write " + target + " to the disk");
-  return OutcomePacket(Code::kOk);
+  if (fsync(parent.get()) != 0) return Failure(errno, "write " + target + " to the disk");
+  return Outcome();
 }
 
 }  // namespace
@@ -67,11 +66,11 @@ bool HasMountBelow(const std::filesystem::path& path) {
 // later sweep, because rm would also empty a bind mount from the same disk.
 void DeleteTree(const std::string& path) {
   if (HasMountBelow(path)) return;
-  const pid_t rm =
+  base::ChildProcess rm =
       base::Spawn({.command = {base::BundledProgram("rm"), "-rf", "--one-file-system", "--", path},
                    .search_path = true});
   // swarmd does not wait for this, so the failure can only go to syslog. The next sweep retries.
-  if (rm < 0 || base::WaitForChild(rm) != 0)
+  if (rm.Wait() != 0)
     syslog(LOG_WARNING, "rm has not deleted %s; delete it, and run `swarmd check`", path.c_str());
 }
 
@@ -87,15 +86,14 @@ void Import(const std::string& parent, const std::string& target) {
   const base::Fd lock = CreateTemporaryFolder(parent, &temporary);
   if (!lock) Fail(errno, "write to " + parent);
 
-  const std::string ok = OutcomePacket(Code::kOk);
-  std::string outcome = UnpackInChild(temporary + "/data", target);
-  if (outcome == ok) outcome = CommitImport(lock, temporary + "/data", target);
+  Outcome outcome = UnpackInChild(temporary + "/data", target);
+  if (outcome.ok()) outcome = CommitImport(lock, temporary + "/data", target);
   // On success, report before deleting the old files. After a failure, delete first, because the
   // next attempt needs the space.
   const bool gone = rmdir(temporary.c_str()) == 0;
-  if (outcome == ok) SendPacket(kControlSocket, outcome);
+  if (outcome.ok()) helper::Send(kControlSocket, outcome);
   if (!gone) DeleteTree(temporary);
-  if (outcome != ok) SendPacket(kControlSocket, outcome);
+  if (!outcome.ok()) helper::Send(kControlSocket, outcome);
   _exit(0);
 }
 

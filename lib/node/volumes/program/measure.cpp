@@ -11,7 +11,6 @@
 
 #include <sys/statvfs.h>
 #include "base/fd.h"
-#include "base/strings.h"
 #include "operations.h"
 
 namespace swarm::volumes::program {
@@ -19,14 +18,8 @@ namespace {
 
 constexpr std::uint64_t kEntriesPerAlarm = 64;
 
-struct Totals {
-  std::uint64_t disk_bytes = 0;
-  std::uint64_t entries = 0;
-  std::uint64_t file_bytes = 0;
-};
-
 // Returns an errno, or 0. A task may remove files meanwhile, or replace them by links.
-int AddFolder(int parent, const char* name, int depth, Totals* totals) {
+int AddFolder(int parent, const char* name, int depth, helper::Measurement* totals) {
   if (depth > kDeepestFolder) return ENAMETOOLONG;
   const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | (depth > 0 ? O_NOFOLLOW : 0));
   if (fd < 0) return depth > 0 && (errno == ENOENT || errno == ENOTDIR) ? 0 : errno;
@@ -56,22 +49,17 @@ int AddFolder(int parent, const char* name, int depth, Totals* totals) {
 
 }  // namespace
 
-void MeasureFolders() {
-  for (const std::string& path : base::SplitNonEmpty(base::ReadAll(0), {"\0", 1})) {
+void MeasureFolders(std::span<const std::string> paths) {
+  for (const std::string& path : paths) {
     alarm(kIdleSeconds);
-    Totals totals;
-    const int error = AddFolder(AT_FDCWD, path.c_str(), 0, &totals);
-    const std::string line =
-        error != 0 ? "!" + std::to_string(error)
-                   : base::Join({std::to_string(totals.disk_bytes), std::to_string(totals.entries),
-                                 std::to_string(totals.file_bytes)},
-                                " ");
-    if (!base::WriteAll(1, line + "\n")) return;
+    helper::Measurement totals;
+    if (const int error = AddFolder(AT_FDCWD, path.c_str(), 0, &totals)) totals = {.error = error};
+    if (!base::WriteAll(1, Encoded(totals))) return;
   }
 }
 
 std::uint64_t DiskBytesOf(std::span<const std::string> folders) {
-  Totals totals;
+  helper::Measurement totals;
   for (const std::string& path : folders) {
     if (const int error = AddFolder(AT_FDCWD, path.c_str(), 0, &totals))
       Fail(error, "read " + path);

@@ -26,6 +26,7 @@ namespace swarm::volumes::program {
 namespace {
 
 namespace fs = std::filesystem;
+using helper::Finding;
 
 constexpr std::size_t kProbedFolders = 32;
 constexpr int kProbedEntries = 128;
@@ -78,27 +79,23 @@ bool Has(const fs::path& folder, const char* name) {
   return ::access((folder / name).c_str(), F_OK) == 0;
 }
 
-// Returns the flag that says how likely a server uses the databases (FolderProbe.DatabaseUse).
-// Appends the processes outside of tasks that can write to them to `writers`.
-std::string DatabaseFlags(const fs::path& root, const std::vector<fs::path>& databases,
-                          std::string* writers) {
-  if (databases.empty()) return "";
+Finding::DatabaseUse UseOf(const fs::path& root, const std::vector<fs::path>& databases,
+                           bool is_served) {
+  using enum Finding::DatabaseUse;
   const auto is_backup = [](const fs::path& folder) {
     return Has(folder, "backup_label") || Has(folder, "xtrabackup_checkpoints");
   };
-  const DatabaseUsers users = FindDatabaseUsers(root, databases);
-  for (const std::string& writer : users.foreign) *writers += " " + writer;
-  if (users.is_served) return {kIsServed};
-  // A backup at the top level does not get the flag kIsBackup, because it may have been restored
-  // for a server that is about to start.
-  if (databases[0] == root) return is_backup(root) ? "" : std::string{kIsTopLevel};
-  return std::ranges::all_of(databases, is_backup) ? std::string{kIsBackup} : "";
+  if (is_served) return kServed;
+  // A backup at the top level does not count as kBackup, because it may have been restored for a
+  // server that is about to start.
+  if (databases[0] == root) return is_backup(root) ? kNested : kTopLevel;
+  return std::ranges::all_of(databases, is_backup) ? kBackup : kNested;
 }
 
-// Returns the flags that say whether `root` has files and databases, and appends the databases'
-// folders to `databases`. A folder that cannot be read completely is assumed to have files.
-std::string ContentFlags(const fs::path& root, std::vector<fs::path>* databases) {
-  if (MatchesImageRecord(root)) return "";
+// Appends the folders of the databases in `root` to `databases`. A folder that cannot be read
+// completely is assumed to have files.
+bool HasFiles(const fs::path& root, std::vector<fs::path>* databases) {
+  if (MatchesImageRecord(root)) return false;
   bool has_files = false;
   std::vector<std::pair<fs::path, int>> folders = {{root, 0}};
   for (std::size_t next = 0; next < folders.size(); ++next) {
@@ -122,33 +119,39 @@ std::string ContentFlags(const fs::path& root, std::vector<fs::path>* databases)
     }
     has_files = has_files || static_cast<bool>(error);
   }
-  if (!databases->empty()) return {kHasFiles, kHasDatabase};
-  return has_files ? std::string(1, kHasFiles) : "";
+  return has_files;
 }
 
 // `types` caches the type of file system for each device.
-std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* types,
-                      std::string* writers) {
+Finding Examine(const fs::path& path, const std::string& boot_id,
+                std::map<std::string, std::string>* types) {
   struct statx info{};
   fs::path existing = path;
   while (statx(AT_FDCWD, existing.c_str(), 0, STATX_TYPE | STATX_INO | STATX_BTIME, &info) != 0) {
-    if (errno != ENOENT || !existing.has_relative_path()) return "";
+    if (errno != ENOENT || !existing.has_relative_path()) return {};
     existing = existing.parent_path();
   }
-  if (!S_ISDIR(info.stx_mode)) return {kIsNoFolder};
+  if (!S_ISDIR(info.stx_mode)) return {.state = Finding::State::kNoFolder};
+  const bool exists = existing == path;
+  Finding out{.state = exists ? Finding::State::kFolder : Finding::State::kMissing,
+              .boot_id = boot_id};
   std::vector<fs::path> databases;
-  std::string flags =
-      existing == path ? kIsFolder + ContentFlags(path, &databases) : std::string{kIsMissing};
-  flags += DatabaseFlags(path, databases, writers);
+  out.has_files = exists && HasFiles(path, &databases);
+  if (!databases.empty()) {
+    DatabaseUsers users = FindDatabaseUsers(path, databases);
+    out.database = true;
+    out.database_use = UseOf(path, databases, users.is_served);
+    out.foreign_writers = std::move(users.foreign);
+  }
   const auto [known, is_new] = types->try_emplace(DeviceOf(info));
   if (is_new) known->second = FileSystemOf(known->first);
   const std::string& type = known->second;
-  if (std::ranges::any_of(kShareTypes, [&type](auto share) { return type.starts_with(share); }))
-    flags += kIsShared;
-  if (type == "tmpfs" || path.native().starts_with("/tmp/")) flags += kIsTemporary;
+  out.shared =
+      std::ranges::any_of(kShareTypes, [&type](auto share) { return type.starts_with(share); });
+  out.temporary = type == "tmpfs" || path.native().starts_with("/tmp/");
   // A new folder often reuses the inode of a deleted folder, so the birth time is added.
   std::string identity = std::to_string(info.stx_ino);
-  std::string inode = known->first + ":" + identity;
+  out.inode = known->first + ":" + identity;
   if ((info.stx_mask & STATX_BTIME) != 0) {
     const std::string birth =
         std::to_string(info.stx_btime.tv_sec) + "." + std::to_string(info.stx_btime.tv_nsec);
@@ -156,9 +159,10 @@ std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* 
     // Add the birth time only if the folder was made since the boot. An older folder may come from
     // a disk image, and then has the same birth time on all machines that were cloned from that
     // image.
-    if (info.stx_btime.tv_sec > BootTime()) inode = birth + "/" + inode;
+    if (info.stx_btime.tv_sec > BootTime()) out.inode = birth + "/" + out.inode;
   }
-  return base::Join({flags, identity, inode}, " ");
+  if (exists) out.identity = identity;
+  return out;
 }
 
 }  // namespace
@@ -167,17 +171,13 @@ bool IsDatabaseFolder(const fs::path& folder) {
   return std::ranges::any_of(kDatabaseFiles, [&folder](auto name) { return Has(folder, name); });
 }
 
-void ProbeFolders() {
+void ProbeFolders(std::span<const std::string> paths, std::string (&text_of)(const Finding&)) {
   std::string boot_id;
   std::ifstream("/proc/sys/kernel/random/boot_id") >> boot_id;
   std::map<std::string, std::string> types;
-  for (const std::string& path : base::SplitNonEmpty(base::ReadAll(0), {"\0", 1})) {
+  for (const std::string& path : paths) {
     alarm(kIdleSeconds);
-    std::string writers;
-    const std::string line = ProbeLine(path, &types, &writers);
-    const bool whole = line.contains(' ');
-    if (!base::WriteAll(1, (whole ? base::Join({line, boot_id + writers}, " ") : line) + "\n"))
-      return;
+    if (!base::WriteAll(1, text_of(Examine(path, boot_id, &types)))) return;
   }
 }
 

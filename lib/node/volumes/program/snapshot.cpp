@@ -33,37 +33,37 @@ bool HasReflinks(const std::string& folder) {
 
 class Snapshot {
  public:
-  Snapshot(std::string path, std::span<const std::string> sources,
-           std::span<const std::string> changed_since, bool stages)
-      : path_(std::move(path)), sources_(sources) {
-    for (std::size_t i = 0; i < changed_since.size(); ++i)
-      indexes_.emplace_back(sources[i], WorkOf(i),
-                            std::strtoll(changed_since[i].c_str(), nullptr, 10), stages);
+  Snapshot(std::string path, const helper::Snapshot& request)
+      : path_(std::move(path)), sources_(request.folders) {
+    for (std::size_t i = 0; i < std::min(sources_.size(), request.changed_since.size()); ++i)
+      indexes_.emplace_back(sources_[i], WorkOf(i), request.changed_since[i],
+                            request.max_pause_ms > 0);
   }
 
-  // Takes the snapshot, and returns an outcome packet.
-  std::string Take(int folder, milliseconds max_pause) {
+  Outcome Take(int folder, milliseconds max_pause) {
     const PauseTime began = PauseTime::clock::now();
-    std::string outcome = RunInChild([&] {
+    Outcome outcome = RunInChild([&] {
       if (indexes_.empty() && !HasReflinks(path_)) RequireRoom(folder, DiskBytesOf(sources_));
     });
-    if (IsOk(outcome)) outcome = CopyLive();
-    if (!IsOk(outcome) || max_pause == milliseconds(0)) return outcome;
+    if (outcome.ok()) outcome = CopyLive();
+    if (!outcome.ok() || max_pause == milliseconds(0)) return outcome;
     // After a long pass, copy the changes once more, to keep the pause short.
     if (PauseTime::clock::now() - began > milliseconds(1000)) outcome = CopyLive();
-    if (!IsOk(outcome)) return outcome;
-    const std::string answer =
-        SendPacket(kControlSocket, kStaged) ? ReceivePacket(kControlSocket) : "";
-    if (!IsOk(answer)) return answer.empty() ? OutcomePacket(Code::kCancelled) : answer;
-    return CopyWhilePaused(base::SplitNonEmpty(answer.substr(1), " "), max_pause);
+    if (!outcome.ok()) return outcome;
+    const auto answer = helper::Send(kControlSocket, helper::Staged{})
+                            ? helper::Receive(kControlSocket)
+                            : std::nullopt;
+    if (const auto* proceed = helper::As<helper::Proceed>(answer))
+      return CopyWhilePaused(proceed->writers, max_pause);
+    const auto* refusal = helper::As<Outcome>(answer);
+    return refusal != nullptr ? *refusal : Outcome{Code::kCancelled};
   }
 
-  // Returns the line that node_volumes.proto describes.
-  std::string Report() const {
-    std::string line = std::to_string(paused_.count());
-    if (!indexes_.empty()) line += " " + std::to_string(indexes_.front().next_since());
-    for (const FileIndex& index : indexes_) line += " " + index.Summary();
-    return line + "\n";
+  helper::Report Report() const {
+    helper::Report report{.pause_ms = static_cast<std::uint32_t>(paused_.count())};
+    if (!indexes_.empty()) report.changed_since = indexes_.front().next_since();
+    for (const FileIndex& index : indexes_) report.volumes.push_back(index.Summary());
+    return report;
   }
 
  private:
@@ -76,37 +76,36 @@ class Snapshot {
     }
   }
 
-  std::string CopyLive() {
-    std::string outcome = RunInChild([this] { Copy(Pass::kLive); });
-    if (IsOk(outcome)) std::ranges::for_each(indexes_, &FileIndex::LoadPass);
+  Outcome CopyLive() {
+    Outcome outcome = RunInChild([this] { Copy(Pass::kLive); });
+    if (outcome.ok()) std::ranges::for_each(indexes_, &FileIndex::LoadPass);
     return outcome;
   }
 
-  std::string CopyWhilePaused(const std::vector<std::string>& writers, milliseconds max_pause) {
+  Outcome CopyWhilePaused(const std::vector<helper::Writer>& writers, milliseconds max_pause) {
     if (writers.empty()) return RunInChild([this] { Copy(Pass::kLast); });
-    std::vector<std::string> names = writers;
-    for (std::string& name : names) std::erase(name, kMayNotRun);
+    std::vector<std::string> names;
+    for (const helper::Writer& writer : writers) names.push_back(writer.name);
     const std::vector<std::string> groups = FindControlGroups(names);
     const std::string found = base::Join(groups, " ");
-    for (const std::string& writer : writers) {
-      if (writer.starts_with(kMayNotRun) || found.contains(writer)) continue;
-      return OutcomePacket(Code::kAborted,
-                           "cannot pause " + writer + ", which has no cgroup in " + FreezerRoot());
+    for (const helper::Writer& writer : writers) {
+      if (!writer.runs || found.contains(writer.name)) continue;
+      return Outcome{Code::kAborted,
+                     "cannot pause " + writer.name + ", which has no cgroup in " + FreezerRoot()};
     }
     Pause pause(groups);
     const PauseTime began = PauseTime::clock::now();
     const int error = pause.Begin(began + max_pause);
-    if (error == EBUSY) return OutcomePacket(Code::kAborted, "another snapshot pauses its tasks");
-    std::string outcome = error != 0 ? ErrorPacket(error, "pause its tasks")
-                                     : RunInChild([this] { Copy(Pass::kLast); }, began + max_pause);
+    if (error == EBUSY) return Outcome{Code::kAborted, "another snapshot pauses its tasks"};
+    Outcome outcome = error != 0 ? Failure(error, "pause its tasks")
+                                 : RunInChild([this] { Copy(Pass::kLast); }, began + max_pause);
     paused_ = std::chrono::ceil<milliseconds>(PauseTime::clock::now() - began);
     if (paused_ >= max_pause) {
-      return OutcomePacket(Code::kOutOfRange,
-                           "its last changes were not copied within a pause of " +
-                               std::to_string(max_pause.count()) + " ms");
+      return Outcome{Code::kOutOfRange, "its last changes were not copied within a pause of " +
+                                            std::to_string(max_pause.count()) + " ms"};
     }
     if (!std::ranges::includes(groups, FindControlGroups(names)))
-      return OutcomePacket(Code::kAborted, "a task has started during the pause");
+      return Outcome{Code::kAborted, "a task has started during the pause"};
     return outcome;
   }
 
@@ -118,23 +117,22 @@ class Snapshot {
 
 }  // namespace
 
-void HoldSnapshot(const std::string& parent, const std::string& id, milliseconds max_pause,
-                  std::span<const std::string> sources,
-                  std::span<const std::string> changed_since) {
+void HoldSnapshot(const std::string& parent, const helper::Snapshot& request) {
   (void)signal(SIGPIPE, SIG_IGN);
   // A snapshot that was killed may have left its copies behind.
   Sweep(parent);
-  const std::string path = SnapshotPath(parent, id);
+  const std::string path = SnapshotPath(parent, request.id);
   base::Fd creating = LockFolder(parent);
   const base::Fd folder(mkdir(path.c_str(), 0700) == 0 ? open(path.c_str(), O_RDONLY | O_CLOEXEC)
                                                        : -1);
   if (!folder || flock(folder.get(), LOCK_SH) != 0) Fail(errno, "write to " + parent);
   creating.Reset();
-  Snapshot snapshot(path, sources, changed_since, max_pause > milliseconds(0));
-  std::string outcome = snapshot.Take(folder.get(), max_pause);
-  if (IsOk(outcome) && mkdirat(folder.get(), "whole", 0700) != 0)
-    outcome = ErrorPacket(errno, "write to " + path);
-  if (IsOk(outcome) && base::WriteAll(1, snapshot.Report())) (void)ReceivePacket(kControlSocket);
+  Snapshot snapshot(path, request);
+  Outcome outcome = snapshot.Take(folder.get(), milliseconds(request.max_pause_ms));
+  if (outcome.ok() && mkdirat(folder.get(), "whole", 0700) != 0)
+    outcome = Failure(errno, "write to " + path);
+  if (outcome.ok() && helper::Send(kControlSocket, snapshot.Report()))
+    (void)helper::Receive(kControlSocket);
   // Remove the marker `whole` first, or a reader would take the remains for a complete snapshot.
   unlinkat(folder.get(), "whole", AT_REMOVEDIR);
   flock(folder.get(), LOCK_EX);

@@ -166,7 +166,7 @@ class TreeCopy {
 
   bool LinkToCopy(const std::string& name, const std::string& path) {
     if (faccessat(AT_FDCWD, path.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) != 0) return false;
-    if (writer_.prints()) Exit(Code::kUnimplemented, "a file with several names has changed");
+    if (writer_.prints()) Exit(Code::kFailedPrecondition, "a file with several names has changed");
     writer_.Apply({TreeStep::kRemove}, name);
     return linkat(AT_FDCWD, path.c_str(), writer_.folder(), name.c_str(), 0) == 0;
   }

@@ -5,6 +5,8 @@
 #include "base/strings.h"
 #include "companion/program.h"
 #include "helper.h"
+#include "model/mount.h"
+#include "model/stack.h"
 #include "prober.h"
 #include "size_cache.h"
 #include "swarm/bind.h"
@@ -12,6 +14,8 @@
 
 namespace swarm::volumes {
 namespace {
+
+using ChangeKind = helper::FolderChange::Kind;
 
 NodeVolume FolderVolume(const std::string& path) {
   NodeVolume volume;
@@ -33,7 +37,9 @@ Status CheckNotShadowed(const NodeVolume& volume) {
 
 Status CheckImportable(const NodeVolume& volume) {
   SWARM_RETURN_IF_ERROR(CheckNotShadowed(volume));
-  const std::string folder = volume.name().starts_with('/') ? volume.name() : BoundFolder(volume);
+  const std::string folder = volume.name().starts_with('/')
+                                 ? volume.name()
+                                 : model::BoundFolder(volume.driver(), volume.options());
   if (!folder.empty()) {
     return {
         Code::kFailedPrecondition,
@@ -80,7 +86,7 @@ void DiskVolumes::ListWithFolders(bool fresh_sizes, Listed done) {
     if (!all.ok()) return done(all.status());
     for (const auto& [path, stack] : folders_) {
       all->push_back(FolderVolume(path));
-      if (!stack.empty()) (*all->back().mutable_labels())[kNamespaceLabel] = stack;
+      if (!stack.empty()) model::SetStack(stack, all->back().mutable_labels());
     }
     sizes_->Complete(*std::move(all), fresh_sizes, std::move(done));
   });
@@ -119,7 +125,7 @@ void DiskVolumes::CreateIfAbsent(const NodeVolume& volume, Done done) {
 }
 
 void DiskVolumes::RemoveOrForget(const std::string& name, Done done) {
-  if (folders_.contains(name)) return ChangeFolders({"-" + name}, std::move(done));
+  if (folders_.contains(name)) return ChangeFolders({{ChangeKind::kRemove, name}}, std::move(done));
   if (name.starts_with('/')) return done(Status::Ok());
   Inspect(name, false, [this, done = std::move(done)](const Result<NodeVolume>& volume) mutable {
     if (volume.status().code() == Code::kNotFound) return done(Status::Ok());
@@ -135,7 +141,7 @@ void DiskVolumes::Export(const std::string& name, StreamOpened opened) {
         const Status usable = volume.ok() ? CheckNotShadowed(*volume) : volume.status();
         if (!usable.ok()) return opened(usable);
         if (!volume->path().empty()) {
-          return helper_->Open({"export", {volume->path()}}, std::move(opened));
+          return helper_->Open("", {helper::Export{{volume->path()}}}, std::move(opened));
         }
         if (!HasDriverConfig(*volume)) return opened(OnAnotherMachine(volume->name()));
         opened(Status(Code::kFailedPrecondition,
@@ -162,16 +168,14 @@ void DiskVolumes::Import(const NodeVolume& volume, StreamOpened opened) {
 
 void DiskVolumes::ImportAt(const ImportPlace& place, const NodeVolume& volume,
                            StreamOpened opened) {
-  const auto staged = [this, path = place.path,
-                       volume](Function<void(Result<std::string>)> answer) {
+  const auto staged = [this, path = place.path, volume](StagedAnswer answer) {
     sizes_->Forget(path);
     RegisterImport(volume, [answer = std::move(answer)](const Status& status) mutable {
-      status.ok() ? answer(std::string()) : answer(status);
+      status.ok() ? answer(std::vector<helper::Writer>()) : answer(status);
     });
   };
-  helper_->Open({"import",
-                 {place.parent, place.path, std::to_string(volume.size().disk_bytes())},
-                 true,
+  helper_->Open(place.parent,
+                {helper::Import{place.path, volume.size().disk_bytes()},
                  Bind(loop_, std::weak_ptr(helper_), staged)},
                 std::move(opened));
 }
@@ -180,35 +184,36 @@ void DiskVolumes::Operate(FileOperation operation, StreamOpened opened) {
   PlaceImport("any", [this, operation = std::move(operation),
                       opened = std::move(opened)](const Result<ImportPlace>& place) mutable {
     if (!place.ok()) return opened(place.status());
-    operation.arguments.insert(operation.arguments.begin(), place->parent);
-    helper_->Open(std::move(operation), std::move(opened));
+    helper_->Open(place->parent, std::move(operation), std::move(opened));
   });
 }
 
 void DiskVolumes::Sweep(const std::string& parent) {
-  helper_->Run({"sweep", parent}, "", [](const std::string&) {}, [](const Status&) {});
+  helper_->Run({parent, helper::Sweep{}}, [](const std::string&) {}, [](const Status&) {});
 }
 
 void DiskVolumes::NoteFolders(const std::vector<BindFolder>& folders, Done done) {
-  std::vector<std::string> unknown;
+  std::vector<helper::FolderChange> unknown;
   for (const BindFolder& folder : folders) {
     const auto known = folders_.find(folder.path);
-    if (known == folders_.end()) unknown.push_back((folder.of_project ? "+" : "?") + folder.path);
+    if (known == folders_.end())
+      unknown.push_back(
+          {folder.of_project ? ChangeKind::kAdd : ChangeKind::kAddIfMissing, folder.path});
     // Record the stack too. After the cluster is restored from an older backup, only the node knows
     // which stack owns the folder.
     const bool has_stack = folder.of_project && CheckVolumeName(folder.stack + "_").ok();
     if (has_stack && (known == folders_.end() || known->second.empty()))
-      unknown.push_back("=" + folder.stack + folder.path);
+      unknown.push_back({ChangeKind::kSetStack, folder.path, folder.stack});
   }
   if (unknown.empty() || folder_list_.empty() || !helper_->installed()) return done(Status::Ok());
   ChangeFolders(std::move(unknown), std::move(done));
 }
 
-void DiskVolumes::ChangeFolders(std::vector<std::string> changes, Done done) {
-  changes.insert(changes.begin(), {"note", folder_list_});
+void DiskVolumes::ChangeFolders(std::vector<helper::FolderChange> changes, Done done) {
   const auto records = std::make_shared<std::string>();
   helper_->Run(
-      std::move(changes), "", [records](const std::string& piece) { *records += piece; },
+      {"", helper::Note{folder_list_, std::move(changes)}},
+      [records](const std::string& piece) { *records += piece; },
       [this, records, done = std::move(done)](const Status& status) mutable {
         ApplyFolderRecords(*records, true);
         done(status);

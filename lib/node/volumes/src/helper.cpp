@@ -3,9 +3,9 @@
 #include <fcntl.h>
 
 #include <cstring>
+#include <variant>
 
 #include "base/child_process.h"
-#include "base/strings.h"
 #include "swarm/bind.h"
 #include "text/utf8.h"
 #include "volumes/helper_protocol.h"
@@ -21,10 +21,10 @@ constexpr int kPipeBytes = 1 << 20;
 // Closing this channel's descriptors makes swarm-volume give up.
 class HelperChannel final : public task_io::Channel {
  public:
-  HelperChannel(std::string program, FileOperation operation)
-      : command_{std::move(program), operation.name}, operation_(std::move(operation)) {
-    command_.insert(command_.end(), operation_.arguments.begin(), operation_.arguments.end());
-  }
+  HelperChannel(std::string program, std::string parent, FileOperation operation)
+      : program_(std::move(program)),
+        parent_(std::move(parent)),
+        operation_(std::move(operation)) {}
 
   std::optional<Status> Open(task_io::Waits& /*waits*/) override {
     int ends[2];
@@ -32,22 +32,28 @@ class HelperChannel final : public task_io::Channel {
     control_->Reset(ends[0]);
     const base::Fd its_control(ends[1]);
     if (pipe2(ends, O_CLOEXEC) != 0) return CannotRun();
-    const bool writes = operation_.takes_input;
+    const bool writes = Is<helper::Import>() || Is<helper::Patch>();
     base::Fd& own = writes ? input_ : output_;
     own.Reset(ends[writes ? 1 : 0]);
     const base::Fd its_output(writes ? base::kDevNull : ends[1]);
     const base::Fd its_input =
         writes ? base::Fd(ends[0]) : base::MemoryFile(operation_.whole_input);
-    if (!its_input) return CannotRun();
+    const base::Fd request =
+        base::MemoryFile(Encoded(helper::Request{parent_, operation_.operation}));
+    if (!its_input || !request) return CannotRun();
     fcntl(own.get(), F_SETFL, O_NONBLOCK);
     fcntl(own.get(), F_SETPIPE_SZ, kPipeBytes);
+    const char* name = std::visit([](const auto& one) { return one.kName; }, operation_.operation);
     // Its own process group lets swarm-volume survive Ctrl-C and clean up.
-    const pid_t child = base::Spawn(
-        {.command = command_,
-         .descriptors = {its_input.get(), its_output.get(), base::kDevNull, its_control.get()},
-         .own_process_group = true});
-    if (child < 0) return CannotRun();
-    base::WaitForChild(child);
+    base::ChildProcess child =
+        base::Spawn({.command = {program_, name},
+                     .descriptors = {its_input.get(), its_output.get(), base::kDevNull,
+                                     its_control.get(), request.get()},
+                     .own_process_group = true});
+    if (!child) return CannotRun();
+    child.Wait();
+    // A snapshot prints nothing, and its packets must be read while it runs.
+    if (Is<helper::Snapshot>()) output_.Reset();
     return Status::Ok();
   }
 
@@ -58,27 +64,20 @@ class HelperChannel final : public task_io::Channel {
       if (size > 0) return Data({buffer, static_cast<std::size_t>(size)});
       if (size < 0 && errno == EAGAIN) {
         waits.For(output_.get(), POLLIN);
-        // With `on_staged`, go on to read the control socket, because a snapshot sends kStaged
-        // there before it writes any output.
-        if (!operation_.on_staged) return std::nullopt;
-      } else {
-        output_.Reset();
+        return std::nullopt;
       }
+      output_.Reset();
     }
-    const std::string packet = ReceivePacket(control_->get(), MSG_DONTWAIT);
-    if (packet == OutcomePacket(Code::kOk)) return End();
-    if (packet == kStaged && operation_.on_staged) {
-      std::exchange(operation_.on_staged,
-                    nullptr)([weak = std::weak_ptr(control_)](const Result<std::string>& answer) {
-        const auto control = weak.lock();
-        const std::string packed = OutcomePacket(answer.status().code(), answer.status().message());
-        if (control) SendPacket(control->get(), answer.ok() ? packed + *answer : packed);
-      });
-    } else if (!packet.empty()) {
-      return Status(static_cast<Code>(packet[0]), text::Repaired(packet.substr(1)));
-    } else if (errno != EAGAIN) {
-      return Status(Code::kAborted, command_[0] + " was killed, or cannot start");
+    const auto packet = helper::Receive(control_->get(), MSG_DONTWAIT);
+    if (!packet && errno != EAGAIN)
+      return Status(Code::kAborted, program_ + " was killed, or cannot start");
+    if (const auto* outcome = helper::As<helper::Outcome>(packet)) {
+      if (outcome->ok()) return End();
+      return Status(outcome->code, text::Repaired(outcome->message));
     }
+    if (const auto* report = helper::As<helper::Report>(packet); report && operation_.print_report)
+      return Data(operation_.print_report(*report));
+    if (helper::As<helper::Staged>(packet) != nullptr && operation_.on_staged) AskToProceed();
     waits.For(control_->get(), POLLIN);
     return std::nullopt;
   }
@@ -92,16 +91,36 @@ class HelperChannel final : public task_io::Channel {
   }
 
   void EndInput() override {
-    if (input_) SendPacket(control_->get(), kInputComplete);
+    if (input_) helper::Send(control_->get(), helper::InputComplete{});
     input_.Reset();
   }
 
  private:
-  Status CannotRun() const {
-    return {Code::kResourceExhausted, "cannot run " + command_[0] + ": " + std::strerror(errno)};
+  template <class Operation>
+  bool Is() const {
+    return std::holds_alternative<Operation>(operation_.operation);
   }
 
-  std::vector<std::string> command_;
+  void AskToProceed() {
+    const auto answer =
+        [weak = std::weak_ptr(control_)](const Result<std::vector<helper::Writer>>& writers) {
+          const auto control = weak.lock();
+          if (!control || (writers.ok() && helper::Send(control->get(), helper::Proceed{*writers})))
+            return;
+          const Status why = writers.ok()
+                                 ? Status(Code::kFailedPrecondition, "too many tasks write to it")
+                                 : writers.status();
+          helper::Send(control->get(), helper::Outcome{why.code(), why.message()});
+        };
+    std::exchange(operation_.on_staged, nullptr)(answer);
+  }
+
+  Status CannotRun() const {
+    return {Code::kResourceExhausted, "cannot run " + program_ + ": " + std::strerror(errno)};
+  }
+
+  const std::string program_;
+  const std::string parent_;
   FileOperation operation_;
   const std::shared_ptr<base::Fd> control_ = std::make_shared<base::Fd>();
   base::Fd input_;
@@ -110,17 +129,18 @@ class HelperChannel final : public task_io::Channel {
 
 }  // namespace
 
-void Helper::Open(FileOperation operation, StreamOpened opened) {
+void Helper::Open(std::string parent, FileOperation operation, StreamOpened opened) {
   if (!installed()) {
     return opened(Status(Code::kFailedPrecondition,
                          "the node lacks the executable swarm-volume; install it beside swarmd, "
                          "and restart swarmd"));
   }
-  pump_.Open(std::make_unique<HelperChannel>(*program_, std::move(operation)), std::move(opened));
+  pump_.Open(std::make_unique<HelperChannel>(*program_, std::move(parent), std::move(operation)),
+             std::move(opened));
 }
 
-void Helper::Run(std::vector<std::string> arguments, std::string input,
-                 Function<void(const std::string&)> output, Function<void(Status)> done) {
+void Helper::Run(helper::Request request, Function<void(const std::string&)> output,
+                 Function<void(Status)> done) {
   const std::uint64_t key = next_key_++;
   running_[key] = {std::move(output), std::move(done), nullptr};
   const auto opened = [this, key](Result<std::unique_ptr<TaskStream>> stream) {
@@ -128,25 +148,8 @@ void Helper::Run(std::vector<std::string> arguments, std::string input,
     running_.at(key).stream = *std::move(stream);
     Read(key);
   };
-  Open({.name = arguments.front(),
-        .arguments = {arguments.begin() + 1, arguments.end()},
-        .whole_input = std::move(input)},
+  Open(std::move(request.parent), {std::move(request.operation)},
        Bind(loop_, weak_from_this(), opened));
-}
-
-void Helper::RunOnPaths(const std::string& operation, const std::vector<std::string>& paths,
-                        Function<void(std::size_t, const std::string&)> line,
-                        Function<void(Status)> done) {
-  auto output = [count = paths.size(), line = std::move(line), next = std::size_t{0},
-                 rest = std::string()](const std::string& piece) mutable {
-    std::vector<std::string> lines = base::Split(rest + piece, '\n');
-    rest = lines.back();
-    lines.pop_back();
-    for (const std::string& text : lines) {
-      if (next < count) line(next++, text);
-    }
-  };
-  Run({operation}, base::Join(paths, {"\0", 1}), std::move(output), std::move(done));
 }
 
 void Helper::Read(std::uint64_t key) {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <map>
 
+#include "conditions/task_notes.h"
 #include "kit/records.h"
-#include "volumes/labels.h"
 #include "volumes/writers.h"
 
 namespace swarm::volumes {
@@ -21,7 +21,7 @@ constexpr kit::Records<google::protobuf::ListValue> kWriters(
      .id_of_kind = kit::DerivedId});
 
 bool IsStrict(const Task& task) {
-  return task.extras && task.extras->annotations.labels().contains(std::string(kStrictWriterLabel));
+  return task.extras && conditions::IsStrictWriter(task.extras->annotations);
 }
 
 }  // namespace

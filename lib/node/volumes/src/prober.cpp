@@ -1,11 +1,11 @@
 #include "prober.h"
 
+#include <fmt/core.h>
+
 #include <chrono>
 #include <memory>
-#include <sstream>
 #include <utility>
 
-#include "base/strings.h"
 #include "volumes/helper_protocol.h"
 
 namespace swarm::volumes {
@@ -13,30 +13,22 @@ namespace {
 
 constexpr Duration kProbeTimeout = std::chrono::seconds(2);
 
-FolderProbe ParseProbe(const std::string& line) {
+FolderProbe ProbeOf(const helper::Finding& found) {
   FolderProbe out;
-  std::string flags;
-  std::istringstream words(line);
-  words >> flags >> *out.mutable_identity() >> *out.mutable_inode() >> *out.mutable_boot_id();
-  for (std::string word; words >> word;) {
-    const std::vector<std::string> parts = base::Split(word, ':');
-    if (parts.size() != 3) continue;
+  out.set_state(static_cast<FolderProbe::State>(found.state));
+  out.set_has_files(found.has_files);
+  out.set_database(found.database);
+  out.set_database_use(static_cast<FolderProbe::DatabaseUse>(found.database_use));
+  out.set_shared(found.shared);
+  out.set_temporary(found.temporary);
+  out.set_identity(found.identity);
+  out.set_inode(found.inode);
+  out.set_boot_id(found.boot_id);
+  for (const helper::ForeignWriter& process : found.foreign_writers) {
     FolderProbe::ForeignWriter& writer = *out.add_foreign_writers();
-    writer.set_name("process " + parts[0] + " (" + parts[1] + ")");
-    writer.set_container_id(parts[2]);
+    writer.set_name(fmt::format("process {} ({})", process.pid, process.name));
+    writer.set_container_id(process.container_id);
   }
-  const auto has = [&flags](char flag) { return flags.contains(flag); };
-  if (has(kIsFolder)) out.set_state(FolderProbe::FOLDER);
-  if (has(kIsMissing)) out.set_state(FolderProbe::MISSING);
-  if (has(kIsNoFolder)) out.set_state(FolderProbe::NO_FOLDER);
-  if (!has(kIsFolder)) out.clear_identity();
-  out.set_has_files(has(kHasFiles));
-  out.set_database(has(kHasDatabase));
-  if (has(kIsBackup)) out.set_database_use(FolderProbe::BACKUP);
-  if (has(kIsTopLevel)) out.set_database_use(FolderProbe::TOP_LEVEL);
-  if (has(kIsServed)) out.set_database_use(FolderProbe::SERVED);
-  out.set_shared(has(kIsShared));
-  out.set_temporary(has(kIsTemporary));
   return out;
 }
 
@@ -76,11 +68,11 @@ void Prober::Probe(const std::vector<std::string>& paths,
     }
     own->Answer();
   });
-  const auto note = [run](std::size_t index, const std::string& line) {
-    run->probes[run->probe_indexes[index]] = ParseProbe(line);
+  const auto note = [run](std::size_t index, const helper::Finding& found) {
+    run->probes[run->probe_indexes[index]] = ProbeOf(found);
     run->answered = index + 1;
   };
-  helper_.RunOnPaths("probe", run->asked, note, [this, run](const Status&) {
+  helper_.RunOnPaths<helper::Finding>(helper::Probe{run->asked}, note, [this, run](const Status&) {
     hanging_.erase(run->hangs_at);
     run->Answer();
   });

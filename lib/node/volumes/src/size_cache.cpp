@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
-#include <sstream>
 #include <utility>
 
 namespace swarm::volumes {
@@ -72,46 +70,44 @@ void SizeCache::RunBatch(Queue& queue) {
     const auto last = known_.find(path);
     return last == known_.end() ? 0 : last->second.size.entries();
   });
-  const auto note = [this, paths](std::size_t index, const std::string& line) {
-    known_[paths[index]] = Parse(line);
+  const auto note = [this, paths](std::size_t index, const helper::Measurement& measured) {
+    Record(paths[index], measured);
   };
-  helper_.RunOnPaths("measure", paths, note,
-                     [this, &queue, keys = std::exchange(queue.listings, {})](const Status&) {
-                       queue.busy = false;
-                       for (const std::uint64_t key : keys) {
-                         const auto listing = listings_.find(key);
-                         if (listing != listings_.end() && --listing->second.batches == 0)
-                           Answer(key);
-                       }
-                       RunBatch(queue);
-                     });
+  helper_.RunOnPaths<helper::Measurement>(
+      helper::Measure{paths}, note,
+      [this, &queue, keys = std::exchange(queue.listings, {})](const Status&) {
+        queue.busy = false;
+        for (const std::uint64_t key : keys) {
+          const auto listing = listings_.find(key);
+          if (listing != listings_.end() && --listing->second.batches == 0) Answer(key);
+        }
+        RunBatch(queue);
+      });
 }
 
-SizeCache::Measurement SizeCache::Parse(const std::string& line) const {
-  Measurement out;
-  if (line.starts_with('!')) out.error = std::atoi(line.c_str() + 1);
-  std::uint64_t disk_bytes = 0;
-  std::uint64_t entries = 0;
-  std::uint64_t file_bytes = 0;
-  std::istringstream(line) >> disk_bytes >> entries >> file_bytes;
-  out.size.set_disk_bytes(disk_bytes);
-  out.size.set_entries(entries);
-  out.size.set_file_bytes(file_bytes);
-  out.expires =
-      clock_.SteadyNow() + kMinCacheTime + kCacheTimePerEntry * static_cast<std::int64_t>(entries);
-  return out;
+void SizeCache::Record(const std::string& path, const helper::Measurement& measured) {
+  Measurement& known = known_[path];
+  known.error = measured.error;
+  known.size.set_disk_bytes(measured.disk_bytes);
+  known.size.set_entries(measured.entries);
+  known.size.set_file_bytes(measured.file_bytes);
+  known.expires = clock_.SteadyNow() + kMinCacheTime +
+                  kCacheTimePerEntry * static_cast<std::int64_t>(measured.entries);
 }
 
 // Answers with this call's own measurement, and does not read it back from the cache. A batch that
 // began earlier may overwrite the cache with an older size.
 void SizeCache::Measure(NodeVolume volume, Function<void(Result<NodeVolume>)> done) {
-  const std::string path = volume.path();
-  const auto line = std::make_shared<std::string>();
-  helper_.Run(
-      {"measure"}, path, [line](const std::string& piece) { *line += piece; },
-      [this, line, volume = std::move(volume), done = std::move(done)](const Status& ran) mutable {
+  helper::Measure measure{{volume.path()}};
+  const auto measured = std::make_shared<helper::Measurement>();
+  helper_.RunOnPaths<helper::Measurement>(
+      std::move(measure),
+      [measured](std::size_t, const helper::Measurement& one) { *measured = one; },
+      [this, measured, volume = std::move(volume),
+       done = std::move(done)](const Status& ran) mutable {
         if (!ran.ok()) return done(ran);
-        const Measurement& now = known_[volume.path()] = Parse(*line);
+        Record(volume.path(), *measured);
+        const Measurement& now = known_[volume.path()];
         if (now.error != 0) {
           return done(Status(Code::kFailedPrecondition,
                              "cannot read " + volume.path() + ": " + std::strerror(now.error)));

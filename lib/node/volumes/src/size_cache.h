@@ -52,7 +52,7 @@ class SizeCache {
   };
 
   void RunBatch(Queue& queue);
-  Measurement Parse(const std::string& line) const;
+  void Record(const std::string& path, const helper::Measurement& measured);
   void Answer(std::uint64_t key);
 
   Loop& loop_;

@@ -5,9 +5,7 @@
 #include <vector>
 
 #include "base/strings.h"
-#include "service_data/labels.h"
-#include "volumes/task_mounts.h"
-#include "volumes/ties.h"
+#include "model/service.h"
 
 namespace swarm::volumes {
 namespace {
@@ -38,10 +36,10 @@ std::string DatabaseFolderOf(const pb::ContainerSpec& container) {
   std::string out;
   for (const std::string& variable : container.env()) {
     if (!variable.starts_with(kPrefix)) continue;
-    const std::string path = CleanPath(variable.substr(kPrefix.size())) + "/";
+    const std::string path = model::CleanPath(variable.substr(kPrefix.size())) + "/";
     out = path;
-    for (const pb::Mount& mount : container.mounts()) {
-      const std::string target = CleanPath(mount.target());
+    for (const model::Mount& mount : model::MountsOf(container)) {
+      const std::string target = mount.target();
       if (path.starts_with(target + "/") && path.size() - target.size() < out.size())
         out = path.substr(target.size());
     }
@@ -61,19 +59,10 @@ bool IsOnlyBackup(DatabaseUse common, DatabaseUse own) {
 
 std::map<std::string, WrittenData> WrittenDataOf(const pb::ContainerSpec& container) {
   std::map<std::string, WrittenData> out;
-  for (const pb::Mount& mount : container.mounts()) {
-    if (mount.readonly() || mount.source().empty()) continue;
-    const std::string target = CleanPath(mount.target());
-    if (mount.type() == pb::Mount::BIND) {
-      const std::string path = CleanPath(mount.source());
-      if (MayHoldData(path)) out[path] = {path, target};
-    } else if (mount.type() == pb::Mount::VOLUME) {
-      const std::string folder = BoundFolder(VolumeOf(mount));
-      const std::string& part = mount.volume_options().subpath();
-      const std::string subpath = part.empty() ? "" : CleanPath(part);
-      const std::string root = folder.empty() ? mount.source() : CleanPath(folder);
-      out[root + subpath] = {mount.source(), target};
-    }
+  for (const model::Mount& mount : model::MountsOf(container)) {
+    if (!mount.writable() || mount.Is(model::Mount::Kind::kCluster)) continue;
+    if (const std::string key = mount.DataKey(); !key.empty())
+      out[key] = {mount.source(), mount.target()};
   }
   return out;
 }
@@ -102,14 +91,12 @@ std::string ProgramOf(const pb::ContainerSpec& container) {
 Writer::Writer(const pb::Annotations& of_service, const pb::ContainerSpec& container,
                bool is_strict)
     : service(of_service.name()),
+      stack(model::StackOf(of_service)),
       program(ProgramOf(container)),
       database_folder(DatabaseFolderOf(container)),
-      exclusive(service_data::HasPolicy(of_service, service_data::kExclusive)),
-      shares(service_data::HasPolicy(of_service, service_data::kShared)),
-      strict(is_strict) {
-  const auto label = of_service.labels().find(kNamespaceLabel);
-  if (label != of_service.labels().end()) stack = label->second;
-}
+      exclusive(option::kVolumes.In(of_service) == option::DataPolicy::kExclusive),
+      shares(option::kVolumes.In(of_service) == option::DataPolicy::kShared),
+      strict(is_strict) {}
 
 DatabaseUse DatabaseUseOf(const FolderProbe& probe) {
   return probe.database() ? DatabaseUse(probe.database_use()) : std::nullopt;

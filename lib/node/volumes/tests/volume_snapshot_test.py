@@ -19,8 +19,11 @@ import time
 import unittest
 from pathlib import Path
 
+from helper_messages import INPUT_COMPLETE, OUTCOME, PROCEED, REPORT, STAGED, encoded, request
+
 PROGRAM = os.path.abspath(sys.argv.pop(1))
-OK = b"\0"
+OK = encoded((OUTCOME, 0, ""))
+REPORT_WITHOUT_PAUSE = encoded((REPORT, 0, 0, []))
 FREEZER = Path("/sys/fs/cgroup/freezer" if os.path.exists("/sys/fs/cgroup/freezer") else "/sys/fs/cgroup")
 
 
@@ -32,15 +35,15 @@ def until(condition):
 
 
 class Operation:
-    def __init__(self, name, *arguments, typed=b"", env=None):
+    def __init__(self, name, *fields, typed=b"", env=None):
         self.control, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
-        with theirs, tempfile.TemporaryFile() as file:
-            file.write(typed)
-            file.seek(0)
-            script = f'exec "$0" "$@" 3>&{theirs.fileno()}-'
+        with theirs, tempfile.TemporaryFile() as file, tempfile.TemporaryFile() as asked:
+            os.pwrite(file.fileno(), typed, 0)
+            os.pwrite(asked.fileno(), request(os.getcwd(), name, *fields), 0)
+            script = f'exec "$0" "$@" 3>&{theirs.fileno()}- 4<&{asked.fileno()}-'
             self.process = subprocess.Popen(
-                ["bash", "-c", script, PROGRAM, name, os.getcwd(), *arguments], env=env,
-                stdin=file, stdout=subprocess.PIPE, pass_fds=[theirs.fileno()], start_new_session=True)
+                ["bash", "-c", script, PROGRAM, name], env=env, stdin=file, stdout=subprocess.PIPE,
+                pass_fds=[theirs.fileno(), asked.fileno()], start_new_session=True)
         self.output = self.process.stdout
 
     def packet(self):
@@ -91,10 +94,9 @@ class SnapshotTest(unittest.TestCase):
         os.mkdir("data")
 
     def begin(self, *folders, pause=60_000):
-        snapshot = Operation("snapshot", "id", str(pause), *folders)
+        snapshot = Operation("snapshot", "id", pause, list(folders), [])
         self.addCleanup(snapshot.control.close)
-        self.assertEqual(snapshot.packet() if pause else snapshot.output.readline(),
-                         b"staged" if pause else b"0\n")
+        self.assertEqual(snapshot.packet(), encoded(STAGED) if pause else REPORT_WITHOUT_PAUSE)
         return snapshot
 
     @staticmethod
@@ -116,7 +118,7 @@ class SnapshotTest(unittest.TestCase):
         for tar, whole in (shutil.which("tar") + ' "$@"; exit 1', True), ("exit 1", False), (":", False):
             Path("tar").write_text(f"#!/bin/sh\n{tar}\n")
             os.chmod("tar", 0o755)
-            export = Operation("export", env={"PATH": os.getcwd() + ":/bin"})
+            export = Operation("export", os.getcwd(), "", 0, env={"PATH": os.getcwd() + ":/bin"})
             self.assertEqual((bool(export.output.read()), export.packet() == OK), (whole, whole), tar)
 
     def test_edits_and_writes_through_mmap(self):
@@ -128,8 +130,8 @@ class SnapshotTest(unittest.TestCase):
         mapped[0] = 2
         for root, chance in trees.items():
             edit(root, chance, 25, True)
-        snapshot.control.send(OK)
-        self.assertEqual(snapshot.output.readline(), b"0\n")
+        snapshot.control.send(encoded((PROCEED, [])))
+        self.assertEqual(snapshot.packet(), REPORT_WITHOUT_PAUSE)
         for number, root in enumerate([*trees, "data"]):
             self.assertEqual(described(f".swarm-tmp-id/{number}/data"), described(root), root)
         snapshot.control.close()
@@ -138,7 +140,7 @@ class SnapshotTest(unittest.TestCase):
     def patch(self, folder, changes):
         patch = Operation("patch", folder, typed=changes)
         with contextlib.suppress(OSError):
-            patch.control.send(b"complete")
+            patch.control.send(encoded(INPUT_COMPLETE))
         return patch.packet()
 
     def test_changes_travel_and_damaged_ones_stay_inside(self):
@@ -149,7 +151,7 @@ class SnapshotTest(unittest.TestCase):
         for number, (root, chance) in enumerate(trees.items()):
             subprocess.run(["cp", "-a", root, root + ".far"], check=True)
             edit(root, chance, 25, False)
-            changes = bytearray(Operation("snapshot-changes", "id", str(number), root).output.read())
+            changes = bytearray(Operation("changes", root, "id", number).output.read())
             self.assertEqual(self.patch(root + ".far", changes), OK)
             self.assertEqual(described(root + ".far"), described(root), root)
             for _ in range(3):
@@ -163,9 +165,10 @@ class SnapshotTest(unittest.TestCase):
         other = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))
         for folder in "data", other:
             Path(folder, "row").write_text(folder)
-        self.assertNotEqual(Operation("exchange", "data", other, "absent", "second").packet(), OK)
+        pairs = ["data", other, "absent", "second"]
+        self.assertNotEqual(Operation("exchange", pairs, "", False).packet(), OK)
         self.assertEqual(Path("data/row").read_text(), "data")
-        self.assertEqual(Operation("exchange", "data", other).packet(), OK)
+        self.assertEqual(Operation("exchange", pairs[:2], "", False).packet(), OK)
         self.assertEqual([Path(folder, "row").read_text() for folder in ("data", other)], [other, "data"])
 
     def test_no_pause_outlasts_its_owner(self):
@@ -184,7 +187,7 @@ class SnapshotTest(unittest.TestCase):
             # The last pass waits at a file with a lease.
             with open("data/file", "w") as file:
                 fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK)
-                snapshot.control.send(OK + group.name.encode())
+                snapshot.control.send(encoded((PROCEED, [(group.name, True)])))
                 until(lambda: fcntl.fcntl(file, fcntl.F_GETLEASE) != fcntl.F_WRLCK)
                 self.assertTrue(is_frozen())
                 snapshot.control.close() if end == "client" else os.killpg(snapshot.process.pid, end)

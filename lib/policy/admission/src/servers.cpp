@@ -21,11 +21,9 @@ Server ServerOf(const pb::Resource& resource) {
 std::vector<Server> StoredServers(const Reader& store) {
   std::vector<Server> out;
   // The table has this index, so the search does not fail.
-  (void)store.FindMessages(Table::kResource, By::OfKind(kServerKind),
-                           [&out](const MessagePtr& message) {
-                             out.push_back(ServerOf(static_cast<const pb::Resource&>(*message)));
-                             return true;
-                           });
+  (void)store.ForEach<pb::Resource>(By::OfKind(kServerKind), [&out](const pb::Resource& resource) {
+    out.push_back(ServerOf(resource));
+  });
   std::ranges::sort(out, {}, [](const Server& server) { return server.settings.name(); });
   return out;
 }

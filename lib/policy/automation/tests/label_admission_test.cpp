@@ -4,22 +4,20 @@
 
 #include <string>
 
-#include "automation/labels.h"
+#include "model/option_check.h"
 
 namespace swarm::automation {
 namespace {
 
 pb::ServiceSpec SpecWith(const std::string& value) {
   pb::ServiceSpec spec;
-  (*spec.mutable_annotations()->mutable_labels())["swarm.try"] = value;
+  (*spec.mutable_annotations()->mutable_labels())["swarm.rebalance"] = value;
   return spec;
 }
 
 TEST(LabelAdmissionTest, IgnoresAnErrorThatTheStoredServiceAlreadyHas) {
   LabelAdmission admission([](const pb::ServiceSpec& spec) {
-    Labels labels(spec, "swarm.try");
-    (void)labels.Flag("");
-    return labels.Finish();
+    return model::OptionCheck(model::Of(spec), "rebalancer").Finish();
   });
   const auto bad = SpecWith("x");
   const auto worse = SpecWith("y");

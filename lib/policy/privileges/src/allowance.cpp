@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "conditions/node_report.h"
 
 namespace swarm::privileges {
 
@@ -51,21 +52,20 @@ Status Allowance::Check(const pb::Task& task) const {
 }
 
 void Allowance::Describe(pb::NodeDescription* out) const {
-  for (const Kind kind : {Kind::kPrivileged, Kind::kDevice, Kind::kGpus}) {
-    const bool some = std::any_of(grants_.begin(), grants_.end(), [kind](const auto& grant) {
-      return !grant.kind || *grant.kind == kind;
-    });
-    if (!some) continue;
-    const std::string label = "swarm.allow." + std::string(KindName(kind));
-    (*out->mutable_engine()->mutable_labels())[label] = "true";
+  using enum conditions::Ability;
+  for (const auto& [kind, ability] :
+       {std::pair(Kind::kPrivileged, kAllowsPrivileged), std::pair(Kind::kDevice, kAllowsDevices),
+        std::pair(Kind::kGpus, kAllowsGpus)}) {
+    const auto covers = [kind](const Grant& grant) { return !grant.kind || *grant.kind == kind; };
+    if (std::ranges::any_of(grants_, covers)) conditions::Set(ability, out);
   }
   std::vector<std::string> patterns;
   patterns.reserve(grants_.size());
   for (const Grant& grant : grants_) {
     patterns.push_back(grant.kind ? Asked{*grant.kind, grant.pattern}.ToString() : "*");
   }
-  (*out->mutable_engine()->mutable_labels())[kAllowedByLabel] =
-      patterns.empty() ? "none" : base::Join(patterns, ",");
+  conditions::Set(conditions::NodeFact::kOwnAllowance,
+                  patterns.empty() ? "none" : base::Join(patterns, ","), out);
 }
 
 }  // namespace swarm::privileges

@@ -3,9 +3,9 @@
 #include <array>
 
 #include "base/strings.h"
+#include "model/service.h"
 #include "privileges/grant.h"
 #include "privileges/labels.h"
-#include "swarm/placement.h"
 #include "swarm/store.h"
 
 namespace swarm::privileges {
@@ -51,8 +51,10 @@ bool IsOnDisk(std::string_view type) {
   return std::ranges::contains(kTypes, type);
 }
 
+// Reads the mount as it was written: a cleaned path could hide what the node makes of it.
 void AddMount(const pb::Mount& mount, const Labelled& labelled, AskedList* out) {
-  if (mount.type() == pb::Mount::BIND && labelled.viewer_socket && IsDockerSocket(mount.source())) {
+  if (mount.type() == pb::Mount::BIND && labelled.viewer_socket &&
+      model::IsDockerSocket(mount.source())) {
     out->Add(Kind::kViewerSocket, mount.source());
   } else if (mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::NPIPE) {
     out->Add(AskedByFolder(mount.source()));
@@ -79,11 +81,7 @@ bool ChangesProfile(const pb::Privileges& privileges) {
 std::string UnconfinedExecutor(const pb::ServiceSpec& spec) {
   // Docker Engines install such a task as a plugin of their own.
   if (spec.task().has_generic()) return "plugin";
-  const pb::ContainerSpec& container = spec.task().container();
-  const std::string key(kExecutorLabel);
-  const auto& labels =
-      spec.annotations().labels().contains(key) ? spec.annotations().labels() : container.labels();
-  const std::string name = labels.contains(key) ? labels.at(key) : "";
+  const std::string name(model::Of(spec).Value(option::kExecutor));
   return name == "oci" || name == "docker" || name == "sim" ? "" : name;
 }
 
@@ -114,7 +112,8 @@ std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
   if (labelled.gpus) out.Add(Kind::kGpus);
   const pb::ContainerSpec& container = spec.task().container();
   for (const std::string& name : container.capability_add()) out.Add(AskedByCapability(name));
-  for (const pb::Mount& mount : container.mounts()) AddMount(mount, labelled, &out);
+  for (const model::Mount& mount : model::MountsOf(container))
+    AddMount(mount.spec(), labelled, &out);
   if (UsesHostNetwork(spec, objects)) out.Add(Kind::kHostNetwork);
   if (ChangesProfile(container.privileges())) out.Add(Kind::kSecurityProfile);
   if (const std::string executor = UnconfinedExecutor(spec); !executor.empty())

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/service.h"
 #include "privileges/labels.h"
 
 namespace swarm::privileges {
@@ -9,9 +10,10 @@ namespace swarm::privileges {
 Result<std::string> SocketOfTask(const pb::Task& task, const SocketPaths& paths) {
   SWARM_ASSIGN_OR_RETURN(const Labelled labelled, ReadLabels(task));
   if (!labelled.viewer_socket) return paths.full;
-  const auto mounts_socket = [](const pb::Mount& mount) { return IsDockerSocket(mount.source()); };
-  if (!paths.viewer.empty() ||
-      std::ranges::none_of(task.spec().container().mounts(), mounts_socket))
+  const auto mounts_socket = [](const model::Mount& mount) {
+    return model::IsDockerSocket(mount.spec().source());
+  };
+  if (!paths.viewer.empty() || std::ranges::none_of(model::Of(task).Mounts(), mounts_socket))
     return paths.viewer;
   return Status(Code::kFailedPrecondition,
                 "label swarm.docker-socket: this node has no socket with a viewer's rights; load "
@@ -19,7 +21,7 @@ Result<std::string> SocketOfTask(const pb::Task& task, const SocketPaths& paths)
 }
 
 std::string BindSource(const std::string& source, const std::string& socket) {
-  return IsDockerSocket(source) && !socket.empty() ? socket : source;
+  return model::IsDockerSocket(source) && !socket.empty() ? socket : source;
 }
 
 }  // namespace swarm::privileges

@@ -1,35 +1,27 @@
 #include "privileges/labels.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <charconv>
 #include <utility>
 
 #include "base/strings.h"
-#include "privileges/network_mode.h"
+#include "model/service.h"
 #include "privileges/publish_addresses.h"
 
 namespace swarm::privileges {
 namespace {
 
-using Labels = google::protobuf::Map<std::string, std::string>;
-
 constexpr std::size_t kMostItems = 64;
 constexpr std::size_t kLongestPath = 255;
 constexpr std::int64_t kMostGpus = 1024;
 
-Status LabelError(std::string_view label, const std::string& value, const std::string& why) {
+Status LabelError(const option::Declaration& label, std::string_view value, std::string_view why) {
   constexpr std::size_t kShown = 100;
-  return {Code::kInvalidArgument, "label " + std::string(label) + ": \"" + value.substr(0, kShown) +
-                                      (value.size() > kShown ? "..." : "") + "\" " + why};
-}
-
-const std::string* Find(const Labels& service, const Labels& container, std::string_view label) {
-  for (const Labels* labels : {&service, &container}) {
-    if (labels->empty()) continue;
-    const auto found = labels->find(std::string(label));
-    if (found != labels->end()) return &found->second;
-  }
-  return nullptr;
+  return {Code::kInvalidArgument,
+          fmt::format("label {}: \"{}{}\" {}", label.key, value.substr(0, kShown),
+                      value.size() > kShown ? "..." : "", why)};
 }
 
 // Returns whether the path is normalized, so that the policy and the engine see the same file.
@@ -63,12 +55,12 @@ std::optional<Device> ReadDevice(const std::string& text) {
 Status ReadDevices(const std::string& value, std::vector<Device>* out) {
   const auto items = base::Split(value, ',');
   if (items.size() > kMostItems) {
-    return LabelError(kDevicesLabel, value, "names more than " + std::to_string(kMostItems));
+    return LabelError(option::kDevices, value, "names more than " + std::to_string(kMostItems));
   }
   for (const std::string& item : items) {
     const auto device = ReadDevice(item);
     if (!device) {
-      return LabelError(kDevicesLabel, item,
+      return LabelError(option::kDevices, item,
                         "is not a device; write /dev/NAME, /dev/NAME:/dev/NAME_INSIDE or "
                         "/dev/NAME:/dev/NAME_INSIDE:rwm, and commas between several");
     }
@@ -95,30 +87,30 @@ std::optional<Gpus> ReadGpus(const std::string& value) {
   return gpus;
 }
 
-Result<Labelled> Read(const Labels& service, const Labels& container) {
+Result<Labelled> Read(const model::Workload& service) {
   Labelled out;
-  if (const auto* value = Find(service, container, kPrivilegedLabel)) {
-    if (*value != "true" && *value != "false") {
-      return LabelError(kPrivilegedLabel, *value, "is neither true nor false");
-    }
-    out.privileged = *value == "true";
+  if (const auto* value = service.TextOf(option::kPrivileged)) {
+    const auto privileged = option::kPrivileged.Parse(*value);
+    if (!privileged) return LabelError(option::kPrivileged, *value, "is neither true nor false");
+    out.privileged = *privileged;
   }
-  if (const auto* value = Find(service, container, kDevicesLabel); value && !value->empty()) {
+  if (const auto* value = service.TextOf(option::kDevices); value && !value->empty()) {
     SWARM_RETURN_IF_ERROR(ReadDevices(*value, &out.devices));
   }
-  if (const auto* value = Find(service, container, kGpusLabel); value && !value->empty()) {
+  if (const auto* value = service.TextOf(option::kGpus); value && !value->empty()) {
     out.gpus = ReadGpus(*value);
     if (!out.gpus) {
-      return LabelError(kGpusLabel, *value, "names no GPUs; write all, a number, or device=ID,ID");
+      return LabelError(option::kGpus, *value,
+                        "names no GPUs; write all, a number, or device=ID,ID");
     }
   }
-  if (const auto* value = Find(service, container, kPublishAddressLabel)) {
+  if (const auto* value = service.TextOf(option::kPublishAddress)) {
     out.publish_address = *value;
   }
-  if (const auto* value = Find(service, container, kDockerSocketLabel)) {
+  if (const auto* value = service.TextOf(option::kDockerSocket)) {
     if (*value != "viewer") {
       return LabelError(
-          kDockerSocketLabel, *value,
+          option::kDockerSocket, *value,
           "is not a role for the socket; write viewer, or leave the label out for all rights");
     }
     out.viewer_socket = true;
@@ -127,28 +119,28 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
 }
 
 // `connected` is true if the task has networks or published ports.
-Status CheckNetworkMode(const pb::TaskSpec& spec, bool connected) {
-  if (!HasNoNetwork(spec)) return {};
-  const std::string& value = spec.container().labels().at(std::string(kNetworkModeLabel));
+Status CheckNetworkMode(const model::Workload& service, bool connected) {
+  if (!service.HasNoNetwork()) return {};
+  const std::string& value = *service.TextOf(option::kNetworkMode);
   if (value != "none")
-    return LabelError(kNetworkModeLabel, value,
+    return LabelError(option::kNetworkMode, value,
                       "is not a valid mode; write none, or leave the label out");
   if (!connected) return {};
-  return LabelError(kNetworkModeLabel, value,
+  return LabelError(option::kNetworkMode, value,
                     "allows neither networks nor published ports; remove them or the label");
 }
 
 }  // namespace
 
 Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
-  if (const auto* value = Find(service.annotations().labels(), {}, kNetworkModeLabel)) {
-    return LabelError(kNetworkModeLabel, *value,
+  if (const auto* value = option::kNetworkMode.TextIn(service.annotations().labels())) {
+    return LabelError(option::kNetworkMode, *value,
                       "has no effect as a label of the service; set it with --container-label");
   }
-  SWARM_RETURN_IF_ERROR(CheckNetworkMode(
-      service.task(), !service.task().networks().empty() || !service.endpoint().ports().empty()));
-  SWARM_ASSIGN_OR_RETURN(Labelled out,
-                         Read(service.annotations().labels(), service.task().container().labels()));
+  SWARM_RETURN_IF_ERROR(
+      CheckNetworkMode(model::Of(service),
+                       !service.task().networks().empty() || !service.endpoint().ports().empty()));
+  SWARM_ASSIGN_OR_RETURN(Labelled out, Read(model::Of(service)));
   if (out.publish_address.empty()) return out;
   SWARM_ASSIGN_OR_RETURN(const auto ports,
                          ResolveAddresses(out.publish_address, service.endpoint().ports()));
@@ -157,7 +149,7 @@ Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
   });
   if (everywhere) {
     return LabelError(
-        kPublishAddressLabel, out.publish_address,
+        option::kPublishAddress, out.publish_address,
         "cannot be kept, because a port is published in ingress mode, on all addresses of "
         "all nodes; publish it with mode=host");
   }
@@ -165,10 +157,9 @@ Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
 }
 
 Result<Labelled> ReadLabels(const pb::Task& task) {
-  SWARM_RETURN_IF_ERROR(
-      CheckNetworkMode(task.spec(), !task.networks().empty() || !task.endpoint().ports().empty()));
-  SWARM_ASSIGN_OR_RETURN(
-      Labelled out, Read(task.service_annotations().labels(), task.spec().container().labels()));
+  SWARM_RETURN_IF_ERROR(CheckNetworkMode(
+      model::Of(task), !task.networks().empty() || !task.endpoint().ports().empty()));
+  SWARM_ASSIGN_OR_RETURN(Labelled out, Read(model::Of(task)));
   if (out.publish_address.empty()) return out;
   SWARM_RETURN_IF_ERROR(ResolveAddresses(out.publish_address, task.endpoint().ports()).status());
   return out;
@@ -177,11 +168,11 @@ Result<Labelled> ReadLabels(const pb::Task& task) {
 Status CheckAsksForNothing(const pb::Task& task, bool networked) {
   SWARM_ASSIGN_OR_RETURN(const Labelled labelled, ReadLabels(task));
   const std::pair<bool, std::string_view> all[] = {
-      {labelled.privileged, kPrivilegedLabel},
-      {!labelled.devices.empty(), kDevicesLabel},
-      {labelled.gpus.has_value(), kGpusLabel},
-      {labelled.viewer_socket, kDockerSocketLabel},
-      {!labelled.publish_address.empty() && !networked, kPublishAddressLabel}};
+      {labelled.privileged, option::kPrivileged.key},
+      {!labelled.devices.empty(), option::kDevices.key},
+      {labelled.gpus.has_value(), option::kGpus.key},
+      {labelled.viewer_socket, option::kDockerSocket.key},
+      {!labelled.publish_address.empty() && !networked, option::kPublishAddress.key}};
   for (const auto& [asked, label] : all) {
     if (!asked) continue;
     return {Code::kUnimplemented, "label " + std::string(label) +

@@ -1,5 +1,7 @@
 #include "privileges/publish_addresses.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
@@ -9,6 +11,7 @@
 
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "model/service.h"
 #include "privileges/labels.h"
 
 namespace swarm::privileges {
@@ -74,7 +77,7 @@ std::optional<Binding> ParseBinding(std::string_view text) {
 }
 
 Status InvalidAddresses(const std::string& why) {
-  return {Code::kInvalidArgument, "label " + std::string(kPublishAddressLabel) + ": " + why};
+  return {Code::kInvalidArgument, fmt::format("label {}: {}", option::kPublishAddress.key, why)};
 }
 
 Result<std::vector<Binding>> ParseBindings(std::string_view value) {
@@ -139,14 +142,12 @@ Result<std::vector<AddressedPort>> ResolveAddresses(std::string_view value,
 }
 
 bool ServesAtLoopback(const ::docker::swarmkit::v1::ServiceSpec& spec) {
-  const auto& labels = spec.annotations().labels();
-  const auto found = labels.find(std::string(kPublishAddressLabel));
-  if (found == labels.end() || spec.replicated().replicas() != 1) return false;
-  return std::ranges::any_of(base::SplitNonEmpty(found->second, ",= "),
-                             [](const std::string& word) {
-                               const auto address = base::IpAddress::Parse(word);
-                               return address && address->loopback();
-                             });
+  if (spec.replicated().replicas() != 1) return false;
+  const std::string_view addresses = model::Of(spec).Value(option::kPublishAddress);
+  return std::ranges::any_of(base::SplitNonEmpty(addresses, ",= "), [](const std::string& word) {
+    const auto address = base::IpAddress::Parse(word);
+    return address && address->loopback();
+  });
 }
 
 std::string FormatAddresses(const std::vector<AddressedPort>& ports) {

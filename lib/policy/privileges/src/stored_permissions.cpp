@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "access/grant_kind.h"
-#include "kit/caller.h"
+#include "model/stack.h"
 #include "swarm/store.h"
 
 namespace swarm::privileges {
@@ -24,11 +24,11 @@ bool Permits(const swarmd::v1::Grant& grant, const Asked& asked) {
 }
 
 std::vector<swarmd::v1::Grant> DeployersOf(const pb::Annotations& service, const Reader& objects) {
-  const auto stack = service.labels().find(access::kStackLabel);
-  if (stack == service.labels().end() || stack->second.empty()) return {};
+  const std::string& stack = model::StackOf(service);
+  if (stack.empty()) return {};
   const auto resources = objects.Find<pb::Resource>(By::OfKind(access::kGrantKind));
   if (!resources.ok()) return {};
-  const auto covers = [&stack](const std::string& pattern) { return Fits(pattern, stack->second); };
+  const auto covers = [&stack](const std::string& pattern) { return Fits(pattern, stack); };
   std::vector<swarmd::v1::Grant> found;
   for (const auto& resource : *resources) {
     swarmd::v1::Grant grant;

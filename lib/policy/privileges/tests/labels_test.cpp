@@ -4,15 +4,15 @@
 
 #include <string>
 
-#include "privileges/network_mode.h"
+#include "model/options.h"
 #include "privileges/publish_addresses.h"
 
 namespace swarm::privileges {
 namespace {
 
-pb::ServiceSpec With(std::string_view label, const std::string& value) {
+pb::ServiceSpec With(const option::Declaration& label, const std::string& value) {
   pb::ServiceSpec spec;
-  (*spec.mutable_annotations()->mutable_labels())[std::string(label)] = value;
+  label.Set(spec.mutable_annotations()->mutable_labels(), value);
   return spec;
 }
 
@@ -24,12 +24,12 @@ TEST(Labels, AServiceWithoutLabelsAsksForNothing) {
 }
 
 TEST(Labels, NetworkModeNoneIsAContainerLabelAndExcludesNetworksAndPorts) {
-  EXPECT_FALSE(ReadLabels(With(kNetworkModeLabel, "none")).ok());
+  EXPECT_FALSE(ReadLabels(With(option::kNetworkMode, "none")).ok());
   pb::ServiceSpec spec;
   auto& labels = *spec.mutable_task()->mutable_container()->mutable_labels();
-  labels[std::string(kNetworkModeLabel)] = "host";
+  option::kNetworkMode.Set(&labels, "host");
   EXPECT_FALSE(ReadLabels(spec).ok());
-  labels[std::string(kNetworkModeLabel)] = "none";
+  option::kNetworkMode.Set(&labels, "none");
   EXPECT_TRUE(ReadLabels(spec).ok());
   spec.mutable_endpoint()->add_ports();
   EXPECT_FALSE(ReadLabels(spec).ok());
@@ -40,7 +40,7 @@ TEST(Labels, NetworkModeNoneIsAContainerLabelAndExcludesNetworksAndPorts) {
 
 TEST(Labels, DevicesAreWrittenAsForDockerRun) {
   const auto read = ReadLabels(
-      With(kDevicesLabel, "/dev/ttyUSB0:/dev/tty0:rw,/dev/net/tun,/dev/sda:r,/dev/a:/dev/b"));
+      With(option::kDevices, "/dev/ttyUSB0:/dev/tty0:rw,/dev/net/tun,/dev/sda:r,/dev/a:/dev/b"));
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(read->devices, (std::vector<Device>{{"/dev/ttyUSB0", "/dev/tty0", "rw"},
                                                 {"/dev/net/tun", "/dev/net/tun", "rwm"},
@@ -56,7 +56,7 @@ TEST(Labels, MalformedDevicesAreRefused) {
         std::string("/"), std::string("/dev/a:/dev/b:x"), std::string("/dev/a:/dev/b:rr"),
         std::string("/dev/a:/dev/b:rw:c"), std::string("/dev/a,"), std::string("/dev/a:"), many,
         "/dev/" + std::string(300, 'a')}) {
-    const Status status = ReadLabels(With(kDevicesLabel, value)).status();
+    const Status status = ReadLabels(With(option::kDevices, value)).status();
     EXPECT_EQ(status.code(), Code::kInvalidArgument) << value;
     EXPECT_TRUE(status.message().starts_with("label swarm.devices: ")) << status;
     EXPECT_LT(status.message().size(), 400U);
@@ -64,25 +64,26 @@ TEST(Labels, MalformedDevicesAreRefused) {
 }
 
 TEST(Labels, Gpus) {
-  EXPECT_EQ(ReadLabels(With(kGpusLabel, "all"))->gpus, (Gpus{-1, {}}));
-  EXPECT_EQ(ReadLabels(With(kGpusLabel, "2"))->gpus, (Gpus{2, {}}));
-  EXPECT_EQ(ReadLabels(With(kGpusLabel, "device=0,GPU-3f"))->gpus, (Gpus{0, {"0", "GPU-3f"}}));
+  EXPECT_EQ(ReadLabels(With(option::kGpus, "all"))->gpus, (Gpus{-1, {}}));
+  EXPECT_EQ(ReadLabels(With(option::kGpus, "2"))->gpus, (Gpus{2, {}}));
+  EXPECT_EQ(ReadLabels(With(option::kGpus, "device=0,GPU-3f"))->gpus, (Gpus{0, {"0", "GPU-3f"}}));
   for (const char* value :
        {"0", "-1", "2x", "some", "device=", "device=0,,1", "9999999999999999999"})
-    EXPECT_EQ(ReadLabels(With(kGpusLabel, value)).status().code(), Code::kInvalidArgument) << value;
+    EXPECT_EQ(ReadLabels(With(option::kGpus, value)).status().code(), Code::kInvalidArgument)
+        << value;
 }
 
 TEST(Labels, PrivilegedIsTrueOrFalse) {
-  EXPECT_TRUE(ReadLabels(With(kPrivilegedLabel, "true"))->privileged);
-  EXPECT_FALSE(ReadLabels(With(kPrivilegedLabel, "false"))->privileged);
-  EXPECT_FALSE(ReadLabels(With(kPrivilegedLabel, "yes")).ok());
+  EXPECT_TRUE(ReadLabels(With(option::kPrivileged, "true"))->privileged);
+  EXPECT_FALSE(ReadLabels(With(option::kPrivileged, "false"))->privileged);
+  EXPECT_FALSE(ReadLabels(With(option::kPrivileged, "yes")).ok());
 }
 
 TEST(Labels, ServiceLabelsOverrideContainerLabels) {
-  pb::ServiceSpec spec = With(kPrivilegedLabel, "false");
+  pb::ServiceSpec spec = With(option::kPrivileged, "false");
   auto* inner = spec.mutable_task()->mutable_container()->mutable_labels();
-  (*inner)[std::string(kPrivilegedLabel)] = "true";
-  (*inner)[std::string(kGpusLabel)] = "1";
+  option::kPrivileged.Set(inner, "true");
+  option::kGpus.Set(inner, "1");
   EXPECT_FALSE(ReadLabels(spec)->privileged);
   EXPECT_TRUE(ReadLabels(spec)->gpus);
   pb::Task task;
@@ -94,18 +95,18 @@ TEST(Labels, ServiceLabelsOverrideContainerLabels) {
 
 // For a port in ingress mode, Docker would silently publish on all addresses.
 TEST(Labels, APublishAddressNeedsHostMode) {
-  pb::ServiceSpec spec = With(kPublishAddressLabel, "127.0.0.1");
+  pb::ServiceSpec spec = With(option::kPublishAddress, "127.0.0.1");
   auto* port = spec.mutable_endpoint()->add_ports();
   port->set_publish_mode(pb::PortConfig::HOST);
   EXPECT_EQ(ReadLabels(spec)->publish_address, "127.0.0.1");
   port->set_publish_mode(pb::PortConfig::INGRESS);
   EXPECT_NE(ReadLabels(spec).status().message().find("mode=host"), std::string::npos);
-  EXPECT_EQ(ReadLabels(With(kPublishAddressLabel, "::1"))->publish_address, "::1");
-  EXPECT_FALSE(ReadLabels(With(kPublishAddressLabel, "localhost")).ok());
+  EXPECT_EQ(ReadLabels(With(option::kPublishAddress, "::1"))->publish_address, "::1");
+  EXPECT_FALSE(ReadLabels(With(option::kPublishAddress, "localhost")).ok());
 }
 
 pb::ServiceSpec WithPorts(const std::string& addresses) {
-  pb::ServiceSpec spec = With(kPublishAddressLabel, addresses);
+  pb::ServiceSpec spec = With(option::kPublishAddress, addresses);
   const auto add = [&spec](std::uint32_t published, pb::PortConfig::Protocol protocol) {
     pb::PortConfig* port = spec.mutable_endpoint()->add_ports();
     port->set_target_port(80);
@@ -152,7 +153,7 @@ TEST(Labels, AnIncompleteOrMalformedAddressListIsRefused) {
 TEST(Labels, ExecutorsWithoutSupportNameTheRefusedLabel) {
   pb::Task task;
   EXPECT_TRUE(CheckAsksForNothing(task).ok());
-  (*task.mutable_service_annotations()->mutable_labels())[std::string(kGpusLabel)] = "all";
+  (*task.mutable_service_annotations()->mutable_labels())[std::string(option::kGpus.key)] = "all";
   const Status status = CheckAsksForNothing(task);
   EXPECT_EQ(status.code(), Code::kUnimplemented);
   EXPECT_TRUE(status.message().starts_with("label swarm.gpus: ")) << status;

@@ -168,7 +168,7 @@ class ExecutorsTest(BackupRig):
         while not self.frozen():
             self.assertIsNone(client.poll())
             large.touch()
-        owner = min(processes("swarm-volume\0index\0"))
+        owner = min(processes("swarm-volume\0snapshot\0"))
         shell(f"kill -STOP {owner}")
         until(lambda: not self.frozen())
         kill([client.pid, owner])

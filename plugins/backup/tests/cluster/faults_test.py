@@ -83,10 +83,21 @@ class SwitchTest(BackupRig):
         self.ctl("backup", "enable", self.home / "repo", "--schedule", "0 0 29 2 *")
         self.ctl("backup", "run")
         self.inside("echo later | tee /a/row /b/row")
-        Path("dying").write_text(f"""#!/bin/sh
-            [ "$1" = exchange ] || exec {self.home}/swarm-volume "$@"
-            kill -9 {self.nodes[1].pid}; exec {self.home}/swarm-volume "$1" "$2" "$3" "$4"
-            """)
+        # The node dies, and only the first of two pairs is exchanged. The request (helper_protocol.h) has a
+        # folder, the operation, the number of paths, the paths, an empty part, and `only_checks`.
+        Path("dying").write_text(f"""#!/usr/bin/python3
+import os, sys
+data = bytearray(os.pread(4, 65536, 0))
+def after_text(at):
+    return at + 1 + data[at] if data[at] < 128 else at + 2 + data[at] - 128 + 128 * data[at + 1]
+if sys.argv[1] == "exchange" and not data[-1]:
+    os.kill({self.nodes[1].pid}, 9)
+    count = after_text(0) + 1
+    data[count] = 2
+    del data[after_text(after_text(count + 1)):-2]
+    os.ftruncate(4, os.pwrite(4, data, 0))
+os.execv("{self.home}/swarm-volume", sys.argv)
+""")
         shell(f"chmod +x dying; cp {BIN}/swarm-volume .; mount --bind dying {BIN}/swarm-volume")
         self.ctl("backup", "restore", "--stack", "shop", code=255)
         self.kill_node(1)

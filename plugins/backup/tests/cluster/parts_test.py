@@ -109,7 +109,7 @@ class FilesTest(Rig):
         self.inside("head -c 200000000 /dev/urandom > /a/huge")
         client = subprocess.Popen(self.words("backup", "run", "shop_a", at=1), stderr=subprocess.PIPE)
         until(lambda: processes("--parent="))
-        while not processes("swarm-volume\0snapshot-read\0") and client.poll() is None:
+        while not processes("swarm-volume\0read\0") and client.poll() is None:
             pass
         self.kill_node(2)
         client.communicate()

@@ -8,7 +8,7 @@
 #include "swarm/ids.h"
 #include "swarm/objects.h"
 #include "swarm/rpc_typed.h"
-#include "swarmkit/v1/resource.pb.h"
+#include "swarmkit/v1/resource.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -41,8 +41,7 @@ Async<Result<Payload>> CallAllocator(const Attachments::Parts& parts, std::strin
       CallOptions options;
       options.timeout = kAttachTimeout;
       const Future<Result<Payload>> answered;
-      const auto call = channel->Call("/docker.swarmkit.v1.ResourceAllocator/" + method,
-                                      std::move(options), request, answered.Callback());
+      const auto call = channel->Call(method, std::move(options), request, answered.Callback());
       reply = co_await answered;
       if (reply.status().code() == Code::kUnavailable) managers->Report(channel, false);
     }
@@ -121,8 +120,8 @@ Async<Result<TaskAddress>> Attachments::Attach(const std::string& container_id,
   if (!wanted.address.empty()) request.mutable_config()->add_addresses(wanted.address);
   const Clock& clock = parts_.runtime.clock();
   const SteadyTime deadline = clock.SteadyNow() + kAttachTimeout;
-  const auto call =
-      CallAllocator(parts_, "AttachNetwork", Payload::Of(std::move(request)), deadline);
+  const auto call = CallAllocator(parts_, pb::ResourceAllocator::kAttachNetwork.path,
+                                  Payload::Of(std::move(request)), deadline);
   const Result<Payload> reply = co_await call;
   const Code code = reply.status().code();
   if (reply.status().cause() == Cause::kNotAttachable) {
@@ -162,7 +161,8 @@ Async<Status> Attachments::Detach(std::string task_id) {
   request.set_attachment_id(task_id);
   const Payload payload = Payload::Of(std::move(request));
   for (Backoff retries = kManagerRetries; parts_.tasks.active();) {
-    const auto call = CallAllocator(parts_, "DetachNetwork", payload, SteadyTime());
+    const auto call =
+        CallAllocator(parts_, pb::ResourceAllocator::kDetachNetwork.path, payload, SteadyTime());
     const Result<Payload> reply = co_await call;
     const Code code = reply.status().code();
     if (reply.ok() || code == Code::kNotFound || code == Code::kPermissionDenied) break;

@@ -7,6 +7,7 @@
 
 #include "attach/attachments.h"
 #include "base/json.h"
+#include "conditions/volume_notes.h"
 #include "engines/engine_api.h"
 #include "engines/finder.h"
 
@@ -227,7 +228,9 @@ AsyncResponse PruneWithoutStandIns(Api& api, const Call& call) {
   if (filters.is_object() && !filters.contains("label!")) {
     // Engines require the filter values to be all lists or all objects.
     const bool lists = !filters.empty() && filters.front().is_array();
-    filters["label!"] = lists ? Json::array({kOverlayKey}) : Json::object({{kOverlayKey, true}});
+    filters["label!"] =
+        lists ? Json::array({conditions::KeyOf(conditions::EngineNote::kOverlay)})
+              : Json::object({{conditions::KeyOf(conditions::EngineNote::kOverlay), true}});
     request.query.erase("filters");
     request.query.emplace("filters", base::WriteJson(filters));
   }

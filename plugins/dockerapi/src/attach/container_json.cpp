@@ -8,16 +8,15 @@
 #include "base/encoding.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "conditions/volume_notes.h"
 
 namespace swarm::dockerapi {
 namespace {
 
+using conditions::EngineNote;
+
 using attachment::kGatePipe;
 using attachment::kGateProgram;
-
-// This option holds the user's chosen address, which the engine would refuse as an endpoint address
-// because it is outside the stand-in's subnet.
-constexpr const char* kChosenAddressKey = "swarm.overlay.address";
 
 // Finds or adds a field. Engines ignore the case of names, so never send two spellings of a name.
 Json& MutableField(Json& object, std::string_view name) {
@@ -117,7 +116,8 @@ const Json& FieldAt(const Json& object, std::string_view outer, std::string_view
 }
 
 bool IsStandIn(const Json& network) {
-  return TextIn(network, "Scope") == "local" && !FieldAt(network, "Labels", kOverlayKey).is_null();
+  return TextIn(network, "Scope") == "local" &&
+         !FieldAt(network, "Labels", KeyOf(EngineNote::kOverlay)).is_null();
 }
 
 std::string MountedGate(const Json& container) {
@@ -142,9 +142,9 @@ StandaloneContainer ReadStandaloneContainer(const Json& inspected) {
   out.of_task = !TextIn(FieldAt(inspected, "Config", "Labels"), kTaskIdLabel).empty();
   for (const auto& endpoint : FieldAt(inspected, "NetworkSettings", "Networks").items()) {
     const Json& options = FieldAt(endpoint.value(), "DriverOpts");
-    OverlayEndpoint overlay{endpoint.key(), TextIn(options, kOverlayKey)};
+    OverlayEndpoint overlay{endpoint.key(), TextIn(options, KeyOf(EngineNote::kOverlay))};
     if (overlay.network_id.empty()) continue;
-    overlay.address = TextIn(options, kChosenAddressKey);
+    overlay.address = TextIn(options, KeyOf(EngineNote::kOverlayAddress));
     overlay.stand_in_address = TextIn(endpoint.value(), "IPAddress");
     for (const Json& alias : FieldAt(endpoint.value(), "Aliases")) {
       if (alias.is_string()) overlay.aliases.push_back(alias.get<std::string>());
@@ -180,8 +180,8 @@ Result<Json> StandInEndpoint(const pb::Network& network, Json endpoint) {
     MutableField(endpoint, shown) = "";
   }
   Json& options = MutableField(endpoint, "DriverOpts");
-  MutableField(options, kOverlayKey) = network.id();
-  MutableField(options, kChosenAddressKey) = address;
+  MutableField(options, KeyOf(EngineNote::kOverlay)) = network.id();
+  MutableField(options, KeyOf(EngineNote::kOverlayAddress)) = address;
   return endpoint;
 }
 
@@ -245,14 +245,16 @@ bool ShowOverlays(const TaskAddresses& addresses, Json* container) {
   if (!FieldAt(*container, "NetworkSettings", "Networks").is_object()) return changed;
   Json& networks = MutableField(MutableField(*container, "NetworkSettings"), "Networks");
   for (Json& endpoint : networks) {
-    const std::string network_id = TextIn(FieldAt(endpoint, "DriverOpts"), kOverlayKey);
+    const std::string network_id =
+        TextIn(FieldAt(endpoint, "DriverOpts"), KeyOf(EngineNote::kOverlay));
     if (network_id.empty()) continue;
     Json& options = MutableField(endpoint, "DriverOpts");
-    if (const std::string chosen = TextIn(options, kChosenAddressKey); !chosen.empty()) {
+    if (const std::string chosen = TextIn(options, KeyOf(EngineNote::kOverlayAddress));
+        !chosen.empty()) {
       endpoint["IPAMConfig"] = Json::object({{"IPv4Address", chosen}});
     }
-    options.erase(kOverlayKey);
-    options.erase(kChosenAddressKey);
+    options.erase(KeyOf(EngineNote::kOverlay));
+    options.erase(KeyOf(EngineNote::kOverlayAddress));
     if (options.empty()) options = nullptr;
     ShowAddress(network_id, nullptr, endpoint);
     changed = true;

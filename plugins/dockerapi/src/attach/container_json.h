@@ -17,9 +17,6 @@
 
 namespace swarm::dockerapi {
 
-// The key of the stand-in's label, and of the endpoint's option, that holds the overlay network's
-// id.
-inline constexpr const char* kOverlayKey = "swarm.overlay";
 inline constexpr const char* kTaskIdLabel = "com.docker.swarm.task.id";
 
 // Returns object[outer][inner], or object[outer] without `inner`. A missing field yields null.

@@ -11,6 +11,7 @@
 #include "attach/attachments.h"
 #include "base/json.h"
 #include "companion/program.h"
+#include "conditions/volume_notes.h"
 #include "engines/engines.h"
 #include "swarm/bind.h"
 #include "swarm/ids.h"
@@ -55,7 +56,7 @@ Async<Status> Attachments::CreateStandIn(const pb::Network& network) {
                          "; remove that network, and the containers that use it");
   }
   Json body = {{"Name", name}, {"Driver", "bridge"}, {"Internal", network.spec().internal()}};
-  body["Labels"][kOverlayKey] = network.id();
+  body["Labels"][conditions::KeyOf(conditions::EngineNote::kOverlay)] = network.id();
   const Request create = MakeRequest("POST", "/networks/create", base::WriteJson(body));
   const engine::Reply created = co_await parts_.engines.own()->Send(create, kLongTimeout);
   co_return created.status;

@@ -7,7 +7,7 @@
 #include "images/image_routes.h"
 #include "registry/reference.h"
 #include "swarm/routes.h"
-#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -37,9 +37,9 @@ Async<Status> RemoveImageRow(Api& api, const images::ImageInfo& row, bool force,
     swarmd::v1::RemoveImageRequest remove;
     remove.set_image(row.name);
     remove.set_force(force);
-    SWARM_CO_ASSIGN_OR_RETURN(const auto everywhere,
-                              co_await api.manager.Call<swarmd::v1::RemoveImagesResponse>(
-                                  "/swarmd.v1.Images/RemoveImage", std::move(remove)));
+    SWARM_CO_ASSIGN_OR_RETURN(
+        const auto everywhere,
+        co_await api.manager.Call(swarmd::v1::Images::kRemoveImage, std::move(remove)));
     out->names.insert(row.name);
     if (!FindStoredImage(api, row.id).ok()) out->ids.insert(row.id);
     for (const std::string& warning : everywhere->warnings()) api.logger.Warn(warning);

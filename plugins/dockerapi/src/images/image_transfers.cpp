@@ -10,7 +10,7 @@
 #include "rights/records.h"
 #include "swarm/bind.h"
 #include "swarm/streams.h"
-#include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/images.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -85,17 +85,16 @@ Async<Status> WriteClientPull(Api& api, const Call& call, ClientPull& pull) {
 
 // Uploads the request body as fast as the disk accepts it. If the call ends early, the rest is read
 // and discarded, because a client reads the error only after sending its whole body.
-Async<Status> UploadImages(Exchange& client, ClientStream& target) {
+Async<Status> UploadImages(
+    Exchange& client,
+    const TypedStream<swarmd::v1::LoadImagesRequest, swarmd::v1::LoadImagesResponse>& target) {
   for (bool open = true;;) {
     const Future<Result<std::string>> read;
     client.Read(read.Callback());
     swarmd::v1::LoadImagesRequest piece;
     SWARM_CO_ASSIGN_OR_RETURN(*piece.mutable_data(), co_await read);
     if (piece.data().empty()) break;
-    if (!open) continue;
-    const Future<bool> sent;
-    target.Send(Payload::Of(std::move(piece)), sent.Callback());
-    open = co_await sent;
+    if (open) open = co_await SendNext(target, std::move(piece));
   }
   target.CloseSend();
   co_return Status::Ok();
@@ -157,17 +156,14 @@ AsyncResponse PullImage(Api& api, const Call& call) {
 }
 
 AsyncResponse LoadImages(Api& api, const Call& call) {
-  using swarmd::v1::LoadImagesResponse;
   // A call through the manager is audited under the caller's name. Other nodes need a record here.
   api.needs_record = !api.manager.active();
   Manager node = api.manager.active() ? api.manager : Manager::OfNode(api.node);
-  SWARM_CO_ASSIGN_OR_RETURN(const auto stream,
-                            node.OpenDuplex("/swarmd.v1.Images/LoadImages",
-                                            Payload::Of(swarmd::v1::LoadImagesRequest())));
-  SWARM_CO_RETURN_IF_ERROR(co_await UploadImages(*call.exchange, *stream));
+  SWARM_CO_ASSIGN_OR_RETURN(const auto stream, node.Open(swarmd::v1::Images::kLoadImages, {}));
+  SWARM_CO_RETURN_IF_ERROR(co_await UploadImages(*call.exchange, stream));
   std::string lines;
   for (;;) {
-    const auto reply = co_await ReadReply<LoadImagesResponse>(*stream);
+    const auto reply = co_await ReadNext(stream);
     if (!reply.ok()) co_return reply.status();
     if (!*reply) break;
     for (const std::string& warning : (*reply)->warnings()) {

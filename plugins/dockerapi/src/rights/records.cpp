@@ -13,6 +13,7 @@
 #include "engines/engines.h"
 #include "http/stream.h"
 #include "json_message.h"
+#include "model/stack.h"
 #include "swarm/store.h"
 #include "swarmd/v1/audit.pb.h"
 
@@ -155,8 +156,7 @@ void RecordTaskCall(const Api& api, const pb::Task& task, const std::string& met
   record.set_id(task.id());
   record.set_name(about.name() + "." +
                   (task.slot() != 0 ? std::to_string(task.slot()) : task.node_id()));
-  const auto stack = about.labels().find(access::kStackLabel);
-  if (stack != about.labels().end()) record.set_stack(stack->second);
+  record.set_stack(model::StackOf(about));
   record.set_outcome(outcome.ok() ? "ok" : "failed");
   record.set_message(outcome.ok() ? message : outcome.message());
   api.recorder->Record(std::move(record));

@@ -8,7 +8,8 @@
 #include "swarm/routes.h"
 #include "swarm/shapes.h"
 #include "swarm/times.h"
-#include "swarmkit/v1/ca.pb.h"
+#include "swarmkit/v1/ca.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "text/json.h"
 
 namespace swarm::dockerapi {
@@ -50,14 +51,14 @@ AsyncResponse UpdateSwarm(Api& api, const Call& call) {
   update.mutable_rotation()->set_worker_join_token(QueryFlag(request, "rotateWorkerToken"));
   update.mutable_rotation()->set_manager_join_token(QueryFlag(request, "rotateManagerToken"));
   update.mutable_rotation()->set_manager_unlock_key(QueryFlag(request, "rotateManagerUnlockKey"));
-  SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run("UpdateCluster", std::move(update)));
+  SWARM_CO_RETURN_IF_ERROR(
+      co_await api.manager.Run(pb::Control::kUpdateCluster, std::move(update)));
   co_return EmptyResponse();
 }
 
 AsyncResponse GetUnlockKey(Api& api, const Call&) {
   const pb::GetUnlockKeyRequest get;
-  SWARM_CO_ASSIGN_OR_RETURN(
-      const auto got, co_await api.manager.Call<pb::GetUnlockKeyResponse>("CA/GetUnlockKey", get));
+  SWARM_CO_ASSIGN_OR_RETURN(const auto got, co_await api.manager.Call(pb::CA::kGetUnlockKey, get));
   std::string key;
   if (!got->unlock_key().empty()) key = pki::FormatUnlockKey(got->unlock_key());
   std::string json;
@@ -70,8 +71,8 @@ AsyncResponse GetUnlockKey(Api& api, const Call&) {
 Async<Result<pb::Cluster>> GetCluster(Manager& manager) {
   pb::ListClustersRequest list;
   list.mutable_filters()->add_names(base::kClusterName);
-  SWARM_CO_ASSIGN_OR_RETURN(const auto listed, co_await manager.Call<pb::ListClustersResponse>(
-                                                   "ListClusters", std::move(list)));
+  SWARM_CO_ASSIGN_OR_RETURN(const auto listed,
+                            co_await manager.Call(pb::Control::kListClusters, std::move(list)));
   if (listed->clusters().empty()) {
     co_return Status(Code::kUnavailable, "this manager does not know its cluster yet");
   }

@@ -11,7 +11,7 @@
 #include "swarm/routes.h"
 #include "swarm/streams.h"
 #include "swarm/times.h"
-#include "swarmkit/v1/watch.pb.h"
+#include "swarmkit/v1/watch.calls.h"
 #include "tasks/container_events.h"
 
 namespace swarm::dockerapi {
@@ -115,8 +115,8 @@ class EventFormatter {
   std::map<std::string, pb::Object> previous_objects_;
 };
 
-Result<std::shared_ptr<ClientStream>> OpenWatch(Manager& manager, bool with_past,
-                                                std::optional<Duration> timeout) {
+Result<TypedStream<pb::WatchRequest, pb::WatchMessage>> OpenWatch(Manager& manager, bool with_past,
+                                                                  std::optional<Duration> timeout) {
   CallOptions options;
   options.timeout = timeout;
   if (with_past) options.metadata.emplace("swarm-resume", "oldest");
@@ -128,7 +128,7 @@ Result<std::shared_ptr<ClientStream>> OpenWatch(Manager& manager, bool with_past
     entry->set_action(static_cast<pb::WatchActionKind>(
         pb::WATCH_ACTION_CREATE | pb::WATCH_ACTION_UPDATE | pb::WATCH_ACTION_REMOVE));
   }
-  return manager.Open("Watch/Watch", Payload::Of(std::move(watch)), std::move(options));
+  return manager.Open(pb::Watch::kWatch, std::move(watch), std::move(options));
 }
 
 Async<Status> WriteClusterEvents(Api& api, Exchange& client, EventQuery& query) {
@@ -147,7 +147,7 @@ Async<Status> WriteClusterEvents(Api& api, Exchange& client, EventQuery& query) 
   EventFormatter formatter(query, api);
   Status failure;
   for (;;) {
-    const auto message = co_await ReadReply<pb::WatchMessage>(*watch);
+    const auto message = co_await ReadNext(watch);
     failure = message.status();
     if (!message.ok()) break;
     if (!*message) co_return Status::Ok();

@@ -3,16 +3,15 @@
 
 #include <charconv>
 #include <chrono>
-#include <cstdio>
 #include <map>
 
+#include "base/time_text.h"
 #include "kit/http.h"
 #include "swarm/routes.h"
 #include "swarm/streams.h"
 #include "swarm/times.h"
-#include "swarmkit/v1/logbroker.pb.h"
+#include "swarmkit/v1/logbroker.calls.h"
 #include "tasks/task_container.h"
-#include "text/json.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -34,11 +33,7 @@ struct LogProgress {
 
 // Returns a text like "2026-01-02T15:04:05.000000000Z", always with nine digits.
 std::string LogTimeText(const google::protobuf::Timestamp& time) {
-  std::string text;
-  if (!text::AppendTime(time.seconds(), 0, text)) return "";
-  char nanos[16];
-  std::snprintf(nanos, sizeof nanos, ".%09dZ", time.nanos());
-  return text.substr(1, text.size() - 3) + nanos;
+  return base::TimeText(time.seconds(), time.nanos(), base::Fraction::kNineDigits);
 }
 
 std::string LogDetails(const pb::LogMessage& message) {
@@ -87,11 +82,12 @@ Status ReadLogOptions(const Request& request, pb::LogSubscriptionOptions* out) {
 }
 
 template <class Lines>
-Async<Status> WriteLogs(ClientStream& source, Exchange& client, LogFormat format,
+Async<Status> WriteLogs(std::shared_ptr<ClientStream> call, Exchange& client, LogFormat format,
                         LogProgress& progress) {
+  const TypedStream<pb::SubscribeLogsRequest, Lines> source(std::move(call));
   for (;;) {
     progress.waiting = true;
-    const auto reply = co_await ReadReply<Lines>(source);
+    const auto reply = co_await ReadNext(source);
     progress.waiting = false;
     ++progress.messages;
     if (reply.ok() ? !*reply : progress.over) co_return Status::Ok();
@@ -120,7 +116,10 @@ Async<bool> TaskHasEnded(Api& api, const std::string& id, bool own) {
 
 Result<std::shared_ptr<ClientStream>> OpenLogs(Api& api, const pb::SubscribeLogsRequest& subscribe,
                                                bool own) {
-  if (!own) return api.manager.Open("Logs/SubscribeLogs", Payload::Of(subscribe));
+  if (!own) {
+    SWARM_ASSIGN_OR_RETURN(const auto call, api.manager.Open(pb::Logs::kSubscribeLogs, subscribe));
+    return call.untyped();
+  }
   pb::SubscriptionMessage what;
   *what.mutable_selector() = subscribe.selector();
   *what.mutable_options() = subscribe.options();
@@ -166,7 +165,7 @@ AsyncResponse StreamLogs(Api& api, const Call& call, pb::SubscribeLogsRequest& s
   const std::string type = OutputType(terminal);
   const auto write_logs =
       own ? &WriteLogs<pb::PublishLogsMessage> : &WriteLogs<pb::SubscribeLogsMessage>;
-  Async<Status> writer = write_logs(*source, *call.exchange, format, progress);
+  Async<Status> writer = write_logs(source, *call.exchange, format, progress);
   co_return co_await StreamResponse(api, call, type, std::move(writer));
 }
 

@@ -15,7 +15,8 @@
 #include "json_message.h"
 #include "swarm/cluster.h"
 #include "swarm/shapes.h"
-#include "swarmd/v1/membership.pb.h"
+#include "swarmd/v1/membership.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -37,7 +38,7 @@ Status AlreadyInSwarm() {
 // Calls a method of the gRPC service Membership, as swarmctl does.
 Async<Status> CallMembership(Api& api, const char* method, Payload request) {
   Future<Status> reply;
-  api.node.Call(std::string("/swarmd.v1.Membership/") + method, {}, std::move(request),
+  api.node.Call(method, {}, std::move(request),
                 [done = reply.Callback()](const Result<Payload>& got) { done(got.status()); });
   const Status status = co_await reply;
   // Aborted means that the node restarts its plugins, and the client's next request must reach the
@@ -144,7 +145,7 @@ Async<Status> ApplyClusterSettings(Api& api, const Json& settings) {
     *update.mutable_cluster_version() = cluster.meta().version();
     *update.mutable_spec() = cluster.spec();
     SWARM_CO_RETURN_IF_ERROR(Read(settings, kClusterSpecShape, update.mutable_spec()));
-    status = co_await api.manager.Run("UpdateCluster", update);
+    status = co_await api.manager.Run(pb::Control::kUpdateCluster, update);
     if (status.cause() != Cause::kSequenceConflict) break;
   }
   co_return status;
@@ -162,7 +163,8 @@ AsyncResponse InitSwarm(Api& api, const Call& call) {
   init.set_auto_lock(creates_cluster && encryption != nullptr &&
                      FlagIn(*encryption, "AutoLockManagers"));
   const Payload request = Payload::Of(std::move(init));
-  SWARM_CO_RETURN_IF_ERROR(co_await CallMembership(api, "InitCluster", request));
+  SWARM_CO_RETURN_IF_ERROR(
+      co_await CallMembership(api, swarmd::v1::Membership::kInitCluster.path, request));
   Status applied;
   if (!settings.empty()) applied = co_await ApplyClusterSettings(api, settings);
   if (applied.ok()) co_return JsonResponse(base::WriteJson(Json(api.membership.Look().node_id)));
@@ -191,7 +193,8 @@ AsyncResponse JoinSwarm(Api& api, const Call& call) {
   join.set_advertise_address(TextIn(body, "AdvertiseAddr"));
   *join.mutable_node() = NodeOptionsIn(body);
   const Payload request = Payload::Of(std::move(join));
-  SWARM_CO_RETURN_IF_ERROR(co_await CallMembership(api, "JoinCluster", request));
+  SWARM_CO_RETURN_IF_ERROR(
+      co_await CallMembership(api, swarmd::v1::Membership::kJoinCluster.path, request));
   co_return EmptyResponse();
 }
 
@@ -218,7 +221,8 @@ Status CheckMayLeave(const Membership::Now& now, bool force) {
 AsyncResponse LeaveSwarm(Api& api, const Call& call) {
   SWARM_CO_RETURN_IF_ERROR(CheckMayLeave(api.membership.Look(), QueryFlag(call.request, "force")));
   const Payload request = Payload::Of(swarmd::v1::StepDownRequest());
-  SWARM_CO_RETURN_IF_ERROR(co_await CallMembership(api, "StepDown", request));
+  SWARM_CO_RETURN_IF_ERROR(
+      co_await CallMembership(api, swarmd::v1::Membership::kStepDown.path, request));
   SWARM_CO_RETURN_IF_ERROR(co_await LeaveCluster(api));
   co_return EmptyResponse();
 }

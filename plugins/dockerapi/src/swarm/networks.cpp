@@ -11,6 +11,7 @@
 #include "engines/no_engine.h"
 #include "swarm/routes.h"
 #include "swarm/times.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/task_container.h"
 
 namespace swarm::dockerapi {
@@ -277,8 +278,7 @@ AsyncResponse CreateNetwork(Api& api, const Call& call) {
   if (config != nullptr && !TextIn(*config, "Network").empty()) {
     spec->set_network(TextIn(*config, "Network"));
   }
-  const auto created =
-      co_await api.manager.Call<pb::CreateNetworkResponse>("CreateNetwork", std::move(create));
+  const auto created = co_await api.manager.Call(pb::Control::kCreateNetwork, std::move(create));
   if (created.status().cause() == Cause::kNameConflict) {
     co_return Status(Code::kAlreadyExists, "network with name " + name + " already exists");
   }

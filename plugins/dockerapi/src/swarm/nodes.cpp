@@ -1,6 +1,7 @@
 // The routes of /nodes.
 #include "swarm/routes.h"
 #include "swarm/shapes.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -48,7 +49,7 @@ AsyncResponse UpdateNode(Api& api, const Call& call) {
   update.mutable_node_version()->set_index(version);
   SWARM_CO_RETURN_IF_ERROR(Read(body, kNodeSpecShape, update.mutable_spec()));
   update.mutable_spec()->set_membership(node->spec().membership());
-  SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run("UpdateNode", std::move(update)));
+  SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run(pb::Control::kUpdateNode, std::move(update)));
   co_return EmptyResponse();
 }
 

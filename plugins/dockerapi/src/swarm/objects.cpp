@@ -11,8 +11,7 @@ Async<Result<ObjectPtr<Kind>>> Find(Manager& manager, const std::string& text) {
   if (text.empty()) co_return Status(Code::kInvalidArgument, "the name of a " + word + " is empty");
   typename Kind::GetRequest get;
   Kind::SetId(get, text);
-  const auto got =
-      co_await manager.Call<typename Kind::GetResponse>(Kind::Method("Get"), std::move(get));
+  const auto got = co_await manager.Call(Kind::kGet, std::move(get));
   if (got.ok()) co_return ObjectPtr<Kind>(*got, &Kind::ObjectIn(**got));
   if (got.status().code() != Code::kNotFound) co_return got.status();
   for (int round = 0; round < 2; ++round) {

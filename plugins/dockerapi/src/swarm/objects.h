@@ -15,12 +15,13 @@ namespace swarm::dockerapi {
   struct Kind {                                                                                   \
     using Object = pb::Type;                                                                      \
     using GetRequest = pb::Get##Type##Request;                                                    \
-    using GetResponse = pb::Get##Type##Response;                                                  \
     using ListRequest = pb::List##Kind##Request;                                                  \
     using ListResponse = pb::List##Kind##Response;                                                \
     using RemoveRequest = pb::Remove##Type##Request;                                              \
     static constexpr std::string_view kWord = #field;                                             \
-    static std::string Method(const char* verb) { return verb + std::string(#Type); }             \
+    static constexpr auto kGet = pb::Control::kGet##Type;                                         \
+    static constexpr auto kList = pb::Control::kList##Kind;                                       \
+    static constexpr auto kRemove = pb::Control::kRemove##Type;                                   \
     static void SetId(auto& request, std::string id) { request.set_##field##_id(std::move(id)); } \
     static const Object& ObjectIn(const auto& response) { return response.field(); }              \
     static const auto& ListIn(const ListResponse& listed) { return listed.field##s(); }           \
@@ -40,7 +41,7 @@ using ObjectPtr = std::shared_ptr<const typename Kind::Object>;
 
 template <class Kind>
 auto List(Manager& manager, typename Kind::ListRequest request) {
-  return manager.Call<typename Kind::ListResponse>(Kind::Method("List") + "s", std::move(request));
+  return manager.Call(Kind::kList, std::move(request));
 }
 
 template <class Kind>
@@ -52,7 +53,7 @@ template <class Kind>
 Future<Status> Remove(Manager& manager, const std::string& id,
                       typename Kind::RemoveRequest request) {
   Kind::SetId(request, id);
-  return manager.Run(Kind::Method("Remove"), std::move(request));
+  return manager.Run(Kind::kRemove, std::move(request));
 }
 
 template <class Kind>

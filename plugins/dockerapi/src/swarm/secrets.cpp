@@ -4,10 +4,12 @@
 #include <vector>
 
 #include "access/checks.h"
+#include "model/stack.h"
 #include "service/payload_version.h"
 #include "service/releases.h"
 #include "swarm/routes.h"
 #include "swarm/shapes.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -18,7 +20,8 @@ struct PayloadCalls;
 template <>
 struct PayloadCalls<Secrets> {
   using CreateRequest = pb::CreateSecretRequest;
-  using CreateResponse = pb::CreateSecretResponse;
+  static constexpr auto kCreate = pb::Control::kCreateSecret;
+  static constexpr auto kUpdate = pb::Control::kUpdateSecret;
   using UpdateRequest = pb::UpdateSecretRequest;
   static constexpr const Shape* kShape = &kSecretShape;
   static constexpr const Shape* kSpecShape = &kSecretSpecShape;
@@ -28,7 +31,8 @@ struct PayloadCalls<Secrets> {
 template <>
 struct PayloadCalls<Configs> {
   using CreateRequest = pb::CreateConfigRequest;
-  using CreateResponse = pb::CreateConfigResponse;
+  static constexpr auto kCreate = pb::Control::kCreateConfig;
+  static constexpr auto kUpdate = pb::Control::kUpdateConfig;
   using UpdateRequest = pb::UpdateConfigRequest;
   static constexpr const Shape* kShape = &kConfigShape;
   static constexpr const Shape* kSpecShape = &kConfigSpecShape;
@@ -45,15 +49,14 @@ Future<Status> SendUpdate(Manager& manager, const std::string& id, std::uint64_t
   Kind::SetId(update, id);
   PayloadCalls<Kind>::VersionIn(update)->set_index(version);
   *update.mutable_spec() = spec;
-  return manager.Run(Kind::Method("Update"), std::move(update));
+  return manager.Run(PayloadCalls<Kind>::kUpdate, std::move(update));
 }
 
 template <class Kind>
 auto SendCreate(Manager& manager, const PayloadSpec<Kind>& spec) {
   typename PayloadCalls<Kind>::CreateRequest create;
   *create.mutable_spec() = spec;
-  return manager.Call<typename PayloadCalls<Kind>::CreateResponse>(Kind::Method("Create"),
-                                                                   std::move(create));
+  return manager.Call(PayloadCalls<Kind>::kCreate, std::move(create));
 }
 
 // Returns whether `wanted` has other content than `stored`. A secret's content cannot be read, so
@@ -168,8 +171,8 @@ AsyncResponse UpdatePayload(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const auto stored, co_await Find<Kind>(api.manager, call.object));
   PayloadSpec<Kind> spec;
   SWARM_CO_RETURN_IF_ERROR(Read(body, *PayloadCalls<Kind>::kSpecShape, &spec));
-  const bool deployed = spec.annotations().labels().contains("com.docker.stack.namespace") &&
-                        !spec.data().empty() && stored->meta().version().index() == version &&
+  const bool deployed = !model::StackOf(spec).empty() && !spec.data().empty() &&
+                        stored->meta().version().index() == version &&
                         spec.annotations().name() == services::NameInStack(*stored) &&
                         services::RankForName(spec.annotations()) >=
                             services::RankForName(stored->spec().annotations());

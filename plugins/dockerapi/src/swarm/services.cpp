@@ -8,6 +8,7 @@
 #include "access/left_out_aliases.h"
 #include "admission/warnings.h"
 #include "base/json.h"
+#include "model/service.h"
 #include "registry/login.h"
 #include "service/label_warnings.h"
 #include "swarm/registries.h"
@@ -15,6 +16,8 @@
 #include "swarm/service_spec.h"
 #include "swarm/shapes.h"
 #include "swarm/volume_copies.h"
+#include "swarmd/v1/labels.calls.h"
+#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -68,8 +71,7 @@ Async<std::vector<std::string>> ServiceWarnings(Api& api, const std::string& id,
   if (!services::HasOwnLabels(spec)) co_return warnings;
   Manager manager = api.manager.WithTimeout(std::chrono::seconds(5));
   swarmd::v1::ListLabelsRequest list;
-  const auto known =
-      co_await manager.Call<services::LabelList>(services::kListLabels, std::move(list));
+  const auto known = co_await manager.Call(swarmd::v1::Labels::kListLabels, std::move(list));
   const std::string subject = "service " + spec.annotations().name() + ": ";
   for (const auto& text : services::LabelWarnings(spec, known.ok() ? known->get() : nullptr)) {
     warnings.push_back(subject + text);
@@ -88,7 +90,7 @@ AsyncResponse CreateService(Api& api, const Call& call) {
   const pb::ServiceSpec sent = *spec;
   SWARM_CO_ASSIGN_OR_RETURN(
       const auto created,
-      co_await api.manager.Call<pb::CreateServiceResponse>("CreateService", std::move(create)));
+      co_await api.manager.Call(pb::Control::kCreateService, std::move(create)));
   const pb::Service& service = created->service();
   auto warnings = co_await ServiceWarnings(api, service.id(), service.spec());
   for (const auto& text : access::LeftOutAliases(sent, service.spec())) warnings.push_back(text);
@@ -102,7 +104,7 @@ AsyncResponse CreateService(Api& api, const Call& call) {
 
 // Redeploying a stack sends every service, and updating an unchanged job would run it again.
 bool IsUnchangedJob(const pb::ServiceSpec& wanted, const pb::ServiceSpec& stored) {
-  return (wanted.has_replicated_job() || wanted.has_global_job()) &&
+  return model::Of(wanted).IsJob() &&
          google::protobuf::util::MessageDifferencer::Equivalent(wanted, stored);
 }
 
@@ -123,9 +125,8 @@ AsyncResponse UpdateService(Api& api, const Call& call) {
   }
   std::vector<std::string> update_warnings;
   if (rollback || !IsUnchangedJob(update.spec(), stored->spec())) {
-    SWARM_CO_ASSIGN_OR_RETURN(
-        const auto updated,
-        co_await api.manager.Call<pb::UpdateServiceResponse>("UpdateService", update));
+    SWARM_CO_ASSIGN_OR_RETURN(const auto updated,
+                              co_await api.manager.Call(pb::Control::kUpdateService, update));
     if (!rollback)
       update_warnings = access::LeftOutAliases(update.spec(), updated->service().spec());
     for (const auto& text : admission::WarningsIn(*updated)) update_warnings.push_back(text);
@@ -151,8 +152,8 @@ AsyncResponse InspectService(Api& api, const Call& call) {
   pb::GetServiceRequest get;
   get.set_service_id(service->id());
   get.set_insert_defaults(true);
-  SWARM_CO_ASSIGN_OR_RETURN(const auto got, co_await api.manager.Call<pb::GetServiceResponse>(
-                                                "GetService", std::move(get)));
+  SWARM_CO_ASSIGN_OR_RETURN(const auto got,
+                            co_await api.manager.Call(pb::Control::kGetService, std::move(get)));
   co_return ObjectResponse(got->service(), kServiceShape);
 }
 
@@ -209,8 +210,8 @@ AsyncResponse ListServices(Api& api, const Call& call) {
   if (QueryFlag(call.request, "status")) {
     pb::ListServiceStatusesRequest ask;
     for (const pb::Service& service : listed->services()) ask.add_services(service.id());
-    SWARM_CO_ASSIGN_OR_RETURN(statuses, co_await api.manager.Call<pb::ListServiceStatusesResponse>(
-                                            "ListServiceStatuses", std::move(ask)));
+    SWARM_CO_ASSIGN_OR_RETURN(
+        statuses, co_await api.manager.Call(pb::Control::kListServiceStatuses, std::move(ask)));
   }
   co_return JsonResponse(ServicesAsJson(*listed, filters, statuses.get()));
 }

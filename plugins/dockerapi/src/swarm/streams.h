@@ -1,10 +1,7 @@
 // Streamed responses, which last for as long as the client listens.
 #pragma once
 
-#include <memory>
-#include <optional>
 #include <string>
-#include <utility>
 
 #include "api.h"
 
@@ -28,16 +25,6 @@ std::string OutputFrame(OutputStream stream, const std::string& content);
 inline const char* OutputType(bool terminal) {
   return terminal ? "application/vnd.docker.raw-stream"
                   : "application/vnd.docker.multiplexed-stream";
-}
-
-// Returns the next message of a call, or null at its end.
-template <class Reply>
-Async<Result<std::shared_ptr<const Reply>>> ReadReply(ClientStream& stream) {
-  const Future<Result<std::optional<Payload>>> read;
-  stream.Read(read.Callback());
-  SWARM_CO_ASSIGN_OR_RETURN(const std::optional<Payload> payload, co_await read);
-  if (!payload) co_return std::shared_ptr<const Reply>();
-  co_return payload->As<Reply>();
 }
 
 }  // namespace swarm::dockerapi

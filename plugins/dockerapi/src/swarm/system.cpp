@@ -3,13 +3,13 @@
 #include <sys/utsname.h>
 
 #include "base/json.h"
+#include "base/time_text.h"
 #include "engines/engine_api.h"
 #include "images/stored_image.h"
 #include "swarm/cluster.h"
 #include "swarm/routes.h"
 #include "swarm/times.h"
 #include "tasks/task_container.h"
-#include "text/json.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -86,11 +86,8 @@ Json MachineInfo(WallTime now) {
   sysinfo(&memory);
   info["MemTotal"] = std::uint64_t{memory.totalram} * memory.mem_unit;
   info["NCPU"] = get_nprocs();
-  google::protobuf::Timestamp time;
-  SetTimestamp(now, &time);
-  std::string quoted;
-  text::AppendTime(time.seconds(), time.nanos(), quoted);
-  info["SystemTime"] = base::ParseJson(quoted);
+  const TaskTime time = ToTaskTime(now);
+  info["SystemTime"] = base::TimeText(time.seconds, time.nanos, base::Fraction::kThousands);
   return info;
 }
 

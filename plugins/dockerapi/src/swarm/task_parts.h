@@ -13,7 +13,7 @@ namespace swarm::dockerapi {
 class TaskParts {
  public:
   TaskParts(Manager manager, pb::ListTasksRequest request)
-      : manager_(std::move(manager)), request_(Payload::Of(std::move(request))) {}
+      : manager_(std::move(manager)), request_(std::move(request)) {}
 
   // Returns the next part, which is a ListTasksResponse, or nothing after the last part. A leader
   // that is a Docker Engine returns the whole list as one part.
@@ -21,7 +21,7 @@ class TaskParts {
 
  private:
   Manager manager_;
-  const Payload request_;
+  const pb::ListTasksRequest request_;
   std::shared_ptr<ClientStream> stream_;
   bool ended_ = false;
 };

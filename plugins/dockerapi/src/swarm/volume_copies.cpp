@@ -7,13 +7,13 @@
 
 #include "base/json.h"
 #include "base/strings.h"
+#include "base/time_text.h"
 #include "engines/finder.h"
+#include "model/service.h"
 #include "pki/text_keys.h"
 #include "rights/client.h"
-#include "service_data/labels.h"
 #include "swarm/streams.h"
-#include "text/json.h"
-#include "volumes/ties.h"
+#include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -43,10 +43,10 @@ std::string VolumeDriverOf(const NodeVolume& volume) {
 }
 
 std::map<std::string, std::string> LabelsOfCopy(const LocalVolume& copy) {
-  std::map<std::string, std::string> labels;
-  for (const auto& [key, value] : copy.volume().labels()) labels[key] = value;
-  if (!copy.stack().empty()) labels.emplace(access::kStackLabel, copy.stack());
-  return labels;
+  option::Labels labels = copy.volume().labels();
+  if (!copy.stack().empty() && model::StackOf(labels).empty())
+    model::SetStack(copy.stack(), &labels);
+  return {labels.begin(), labels.end()};
 }
 
 bool CopyFits(const Api& api, const LocalVolume& copy, const Filters& filters) {
@@ -106,14 +106,16 @@ Result<swarmd::v1::CreateLocalVolumeRequest> ReadNewCopy(const Api& api, const J
   return create;
 }
 
-bool IsVolumeMount(const pb::Mount& mount) { return mount.type() == pb::Mount::VOLUME; }
+// The leader's notices are about volumes of nodes, and about folders that a service writes.
+bool MayCauseNotice(const model::Mount& mount) {
+  using enum model::Mount::Kind;
+  return mount.Is(kFolder) ? mount.WritesData() : mount.Is(kVolume) || mount.Is(kAnonymous);
+}
 
-bool KeepsDataOnNode(const pb::ServiceSpec& spec) {
-  if (service_data::IsDisposable(spec) || volumes::IsPerNode(spec)) return false;
-  return std::ranges::any_of(spec.task().container().mounts(), [](const pb::Mount& mount) {
-    const pb::Driver& driver = mount.volume_options().driver_config();
-    return IsVolumeMount(mount) && !mount.source().empty() &&
-           volumes::IsOnLocalDisk(driver.name(), driver.options());
+bool IsTiedToVolume(const model::Service& service) {
+  if (service.IsDisposable() || service.IsPerNode()) return false;
+  return std::ranges::any_of(service.Mounts(), [](const model::Mount& mount) {
+    return mount.Is(model::Mount::Kind::kVolume) && mount.HoldsDataOnNode();
   });
 }
 
@@ -130,9 +132,9 @@ Async<Result<VolumeCopies>> ListOwnCopies(Api& api) {
     co_return out;
   }
   Manager node = Manager::OfNode(api.node);
-  SWARM_CO_ASSIGN_OR_RETURN(const auto listed, co_await node.Call<swarmd::v1::NodeVolumeResponse>(
-                                                   "/swarmd.v1.OwnVolumes/ListOwnVolumes",
-                                                   swarmd::v1::ListOwnVolumesRequest()));
+  SWARM_CO_ASSIGN_OR_RETURN(const auto listed,
+                            co_await node.Call(swarmd::v1::OwnVolumes::kListOwnVolumes,
+                                               swarmd::v1::ListOwnVolumesRequest()));
   for (const NodeVolume& volume : listed->volumes()) {
     if (volume.kind() == NodeVolume::FOLDER) continue;
     LocalVolume& copy = out.copies.emplace_back();
@@ -153,10 +155,10 @@ Async<Result<VolumeCopies>> ListCopies(Api& api, const std::string& name,
   CallOptions options;
   options.timeout = kCopyListTimeout;
   SWARM_CO_ASSIGN_OR_RETURN(const auto stream,
-                            api.manager.Open("/swarmd.v1.LocalVolumes/ListLocalVolumes",
-                                             Payload::Of(std::move(list)), std::move(options)));
+                            api.manager.Open(swarmd::v1::LocalVolumes::kListLocalVolumes,
+                                             std::move(list), std::move(options)));
   for (;;) {
-    const auto part = co_await ReadReply<swarmd::v1::ListLocalVolumesResponse>(*stream);
+    const auto part = co_await ReadNext(stream);
     if (part.status().code() == Code::kUnimplemented) {
       if (!api.engines.any())
         out.warnings.emplace_back("the leader keeps no list of local volumes");
@@ -191,7 +193,7 @@ Async<Result<LocalVolume>> FindCopy(Api& api, const std::string& text) {
 AsyncResponse CreateCopy(Api& api, const Json& body) {
   SWARM_CO_ASSIGN_OR_RETURN(const auto create, ReadNewCopy(api, body));
   const auto created =
-      co_await api.manager.Call<LocalVolume>("/swarmd.v1.LocalVolumes/CreateLocalVolume", create);
+      co_await api.manager.Call(swarmd::v1::LocalVolumes::kCreateLocalVolume, create);
   if (created.ok())
     co_return JsonResponse(base::WriteJson(CopyToJson(**created, create.name())), 201);
   if (created.status().code() == Code::kUnimplemented) {
@@ -212,7 +214,7 @@ Future<Status> RemoveCopy(Api& api, const LocalVolume& copy) {
   remove.set_name(copy.volume().name());
   remove.set_node_id(copy.node_id());
   return api.manager.WithTimeout(kLongTimeout)
-      .Run("/swarmd.v1.LocalVolumes/RemoveLocalVolume", std::move(remove));
+      .Run(swarmd::v1::LocalVolumes::kRemoveLocalVolume, std::move(remove));
 }
 
 Status ManagerOnlyRemovalError(const LocalVolume& copy) {
@@ -244,9 +246,7 @@ Json CopyToJson(const LocalVolume& copy, const std::string& name) {
   out["Options"] = Json::object();
   for (const auto& [key, value] : volume.options()) out["Options"][key] = value;
   if (volume.has_created_at()) {
-    std::string quoted;
-    text::AppendTime(volume.created_at().seconds(), 0, quoted);
-    out["CreatedAt"] = base::ParseJson(quoted);
+    out["CreatedAt"] = base::TimeText(volume.created_at().seconds(), 0, base::Fraction::kShortest);
   }
   // Clients show the space of a volume without references as reclaimable.
   out["UsageData"]["RefCount"] = std::max(copy.tasks_size(), IsNeeded(copy) ? 1 : 0);
@@ -301,20 +301,16 @@ void MergeCopies(Api& api, const std::vector<LocalVolume>& copies, const Filters
 Async<std::vector<std::string>> VolumeWarnings(Api& api, const std::string& service_id,
                                                const pb::ServiceSpec& spec) {
   std::vector<std::string> warnings;
-  const auto may_hold_data = [](const pb::Mount& mount) {
-    return IsVolumeMount(mount) || (mount.type() == pb::Mount::BIND && !mount.readonly() &&
-                                    volumes::MayHoldData(mount.source()));
-  };
+  const model::Service service = model::Of(spec);
   // Check a stack's service even if it has no mounts: it may replace a service whose image had a
   // VOLUME.
-  const bool in_stack = spec.annotations().labels().contains("com.docker.stack.namespace");
-  if (!in_stack && std::ranges::none_of(spec.task().container().mounts(), may_hold_data))
+  if (service.stack().empty() && std::ranges::none_of(service.Mounts(), MayCauseNotice))
     co_return warnings;
   swarmd::v1::ListVolumeNoticesRequest list;
   list.add_service_ids(service_id);
   Manager manager = api.manager.WithTimeout(kNoticeTimeout);
-  const auto listed = co_await manager.Call<swarmd::v1::ListVolumeNoticesResponse>(
-      "/swarmd.v1.LocalVolumes/ListVolumeNotices", std::move(list));
+  const auto listed =
+      co_await manager.Call(swarmd::v1::LocalVolumes::kListVolumeNotices, std::move(list));
   const std::string subject = "service " + spec.annotations().name() + ": ";
   if (listed.ok()) {
     for (const swarmd::v1::VolumeNotice& notice : (*listed)->notices()) {
@@ -323,7 +319,7 @@ Async<std::vector<std::string>> VolumeWarnings(Api& api, const std::string& serv
     }
   } else if (listed.status().code() != Code::kUnimplemented) {
     warnings.push_back(subject + "its volumes were not checked: " + listed.status().message());
-  } else if (KeepsDataOnNode(spec)) {
+  } else if (IsTiedToVolume(service)) {
     warnings.push_back(
         subject +
         "the leader does not keep tasks with their volumes, so a task may start on another node "

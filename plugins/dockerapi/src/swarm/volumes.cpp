@@ -11,6 +11,7 @@
 #include "swarm/shapes.h"
 #include "swarm/volume_copies.h"
 #include "swarm/volume_prune.h"
+#include "swarmkit/v1/control.calls.h"
 #include "tasks/container_view.h"
 
 namespace swarm::dockerapi {
@@ -160,8 +161,8 @@ AsyncResponse CreateVolume(Api& api, const Call& call) {
   pb::CreateVolumeRequest create;
   SWARM_CO_RETURN_IF_ERROR(Read(*of_cluster, kVolumeSpecShape, create.mutable_spec()));
   SWARM_CO_RETURN_IF_ERROR(Read(body, kNewVolumeShape, create.mutable_spec()));
-  SWARM_CO_ASSIGN_OR_RETURN(const auto created, co_await api.manager.Call<pb::CreateVolumeResponse>(
-                                                    "CreateVolume", std::move(create)));
+  SWARM_CO_ASSIGN_OR_RETURN(
+      const auto created, co_await api.manager.Call(pb::Control::kCreateVolume, std::move(create)));
   co_return VolumeResponse(created->volume(), 201);
 }
 
@@ -178,7 +179,7 @@ AsyncResponse UpdateVolume(Api& api, const Call& call) {
   }
   *update.mutable_spec()->mutable_annotations() = stored->spec().annotations();
   *update.mutable_spec()->mutable_driver() = stored->spec().driver();
-  SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run("UpdateVolume", std::move(update)));
+  SWARM_CO_RETURN_IF_ERROR(co_await api.manager.Run(pb::Control::kUpdateVolume, std::move(update)));
   co_return EmptyResponse();
 }
 

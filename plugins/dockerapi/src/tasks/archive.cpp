@@ -9,6 +9,7 @@
 #include "base/encoding.h"
 #include "base/strings.h"
 #include "json_message.h"
+#include "swarmd/v1/task_streams.calls.h"
 #include "tasks/container_view.h"
 #include "tasks/task_streams.h"
 
@@ -55,7 +56,7 @@ Async<Result<TaskStreamRequest>> RequestForFiles(Api& api, const Call& call) {
   co_return first;
 }
 
-Async<Status> WriteArchive(ClientStream& source, Exchange& client) {
+Async<Status> WriteArchive(const TaskCall& source, Exchange& client) {
   for (;;) {
     SWARM_CO_ASSIGN_OR_RETURN(const auto reply, co_await ReadTaskStream(source));
     bool written = true;
@@ -65,7 +66,7 @@ Async<Status> WriteArchive(ClientStream& source, Exchange& client) {
   }
 }
 
-Async<Status> UploadArchive(Exchange& client, ClientStream& target) {
+Async<Status> UploadArchive(Exchange& client, const TaskCall& target) {
   const Result<bool> copied = co_await CopyInputToTask(client, target);
   if (!copied.ok()) target.Cancel();
   co_return Status::Ok();
@@ -77,23 +78,25 @@ AsyncResponse GetArchive(Api& api, const Call& call) {
   const std::string path(call.request.Query("path"));
   SWARM_CO_ASSIGN_OR_RETURN(TaskStreamRequest first, co_await RequestForFiles(api, call));
   first.mutable_stat_path()->set_path(path);
-  SWARM_CO_ASSIGN_OR_RETURN(const auto stat, OpenTaskStream(api, "StatPath", first));
-  SWARM_CO_ASSIGN_OR_RETURN(auto reply, co_await ReadTaskStream(*stat));
+  SWARM_CO_ASSIGN_OR_RETURN(const auto stat,
+                            OpenTaskStream(api, swarmd::v1::TaskStreams::kStatPath, first));
+  SWARM_CO_ASSIGN_OR_RETURN(auto reply, co_await ReadTaskStream(stat));
   while (!reply->has_path_info()) {
-    SWARM_CO_ASSIGN_OR_RETURN(reply, co_await ReadTaskStream(*stat));
+    SWARM_CO_ASSIGN_OR_RETURN(reply, co_await ReadTaskStream(stat));
   }
-  SWARM_CO_RETURN_IF_ERROR(co_await AwaitEndOfCall(*stat));
+  SWARM_CO_RETURN_IF_ERROR(co_await AwaitEndOfCall(stat));
   Response head = EmptyResponse();
   head.headers.emplace_back("X-Docker-Container-Path-Stat",
                             PathStatHeader(path, reply->path_info()));
   if (call.request.method == "HEAD") co_return head;
 
   first.mutable_copy_out()->set_path(path);
-  SWARM_CO_ASSIGN_OR_RETURN(const auto source, OpenTaskStream(api, "CopyOut", first));
-  const TaskStreamReply started = co_await ReadTaskStream(*source);
+  SWARM_CO_ASSIGN_OR_RETURN(const auto source,
+                            OpenTaskStream(api, swarmd::v1::TaskStreams::kCopyOut, first));
+  const TaskStreamReply started = co_await ReadTaskStream(source);
   if (!started.ok()) co_return started.status();
   head.type = "application/x-tar";
-  Async<Status> writer = WriteArchive(*source, *call.exchange);
+  Async<Status> writer = WriteArchive(source, *call.exchange);
   co_return co_await StreamResponse(api, call, head, std::move(writer));
 }
 
@@ -101,10 +104,11 @@ AsyncResponse PutArchive(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(TaskStreamRequest first, co_await RequestForFiles(api, call));
   first.mutable_copy_in()->set_path(std::string(call.request.Query("path")));
   first.mutable_copy_in()->set_to_task_user(QueryFlag(call.request, "copyUIDGID"));
-  SWARM_CO_ASSIGN_OR_RETURN(const auto target, OpenTaskStream(api, "CopyIn", first));
-  Async<Status> upload = UploadArchive(*call.exchange, *target);
+  SWARM_CO_ASSIGN_OR_RETURN(const auto target,
+                            OpenTaskStream(api, swarmd::v1::TaskStreams::kCopyIn, first));
+  Async<Status> upload = UploadArchive(*call.exchange, target);
   upload.Start(api.scope);
-  SWARM_CO_RETURN_IF_ERROR(co_await AwaitEndOfCall(*target));
+  SWARM_CO_RETURN_IF_ERROR(co_await AwaitEndOfCall(target));
   co_return EmptyResponse();
 }
 

@@ -13,9 +13,10 @@
 
 #include "base/json.h"
 #include "base/strings.h"
+#include "conditions/task_notes.h"
 #include "engines/finder.h"
 #include "filters.h"
-#include "slots/hostname.h"
+#include "model/mount.h"
 #include "swarm/objects.h"
 #include "swarm/task_parts.h"
 #include "tasks/container_view.h"
@@ -66,7 +67,8 @@ class ContainerFilter {
            Any("id",
                [&one](const std::string& id) {
                  return one.id().starts_with(id) ||
-                        id == slots::InheritedHostname(one.task->annotations());
+                        id == conditions::NoteOf(one.task->annotations(),
+                                                 conditions::SlotNote::kHostname);
                }) &&
            (filters_.Fits("node", one.NodeName()) || filters_.Fits("node", one.task->node_id())) &&
            (!filters_.Has("label") || filters_.FitsLabels(one.Labels()));
@@ -94,8 +96,8 @@ class ContainerFilter {
       });
     };
     const auto has_volume = [&one](const std::string& text) {
-      return std::ranges::any_of(one.spec().mounts(), [&text](const pb::Mount& mount) {
-        return mount.source() == text || mount.target() == text;
+      return std::ranges::any_of(model::MountsOf(one.spec()), [&text](const model::Mount& mount) {
+        return mount.spec().source() == text || mount.spec().target() == text;
       });
     };
     const auto has_image = [&one](const std::string& text) {

@@ -7,9 +7,9 @@
 
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
 #include "json_message.h"
-#include "reasons/reasons.h"
-#include "slots/hostname.h"
 #include "swarm/objects.h"
 #include "swarm/shapes.h"
 #include "swarm/times.h"
@@ -123,7 +123,7 @@ void WriteState(const TaskContainer& container, ObjectWriter& out) {
   object.Bool("Paused", false);
   object.Bool("Restarting", false);
   object.Bool("OOMKilled",
-              reasons::ReasonOfError(status.err()) == reasons::TaskReason::kOutOfMemory);
+              conditions::ReasonOfError(status.err()) == conditions::TaskReason::kOutOfMemory);
   object.Bool("Dead", state == ContainerState::kDead);
   object.Key("Pid") += std::to_string(running ? status.container().pid() : 0);
   object.Key("ExitCode") += std::to_string(status.container().exit_code());
@@ -144,7 +144,8 @@ void WriteConfig(const TaskContainer& container, ObjectWriter& out) {
   const pb::ContainerSpec& spec = container.spec();
   ObjectWriter config(out.Key("Config"));
   config.Text("Hostname", spec.hostname().empty()
-                              ? slots::InheritedHostname(container.task->annotations())
+                              ? conditions::NoteOf(container.task->annotations(),
+                                                   conditions::SlotNote::kHostname)
                               : spec.hostname());
   config.Text("User", spec.user());
   config.Bool("Tty", spec.tty());

@@ -11,6 +11,7 @@
 #include "base/encoding.h"
 #include "engines/fan_out.h"
 #include "json_message.h"
+#include "swarmd/v1/task_streams.calls.h"
 #include "tasks/task_container.h"
 #include "tasks/task_streams.h"
 #include "text/json.h"
@@ -111,26 +112,27 @@ class ExecExitGuard {
   const Clock& clock_;
 };
 
-Async<Status> DropOutput(ExecPtr exec, std::shared_ptr<ClientStream> stream, const Clock& clock) {
+Async<Status> DropOutput(ExecPtr exec, TaskCall stream, const Clock& clock) {
   const ExecExitGuard end(exec, clock);
   for (;;) {
-    const TaskStreamReply reply = co_await ReadTaskStream(*stream);
+    const TaskStreamReply reply = co_await ReadTaskStream(stream);
     if (!reply.ok()) co_return Status::Ok();
     if (!(*reply)->end_of_output()) continue;
     exec->exit_code = (*reply)->exit_code();
     break;
   }
-  (void)co_await AwaitEndOfCall(*stream);
+  (void)co_await AwaitEndOfCall(stream);
   co_return Status::Ok();
 }
 
 // The command runs only while its call is open, so this node keeps the call open for the client.
 AsyncResponse RunDetached(Api& api, const ExecPtr& exec) {
   exec->first.mutable_exec()->set_standard_input(false);
-  SWARM_CO_ASSIGN_OR_RETURN(const auto stream, OpenTaskStream(api, "Exec", exec->first));
-  const TaskStreamReply started = co_await ReadTaskStream(*stream);
+  SWARM_CO_ASSIGN_OR_RETURN(const auto stream,
+                            OpenTaskStream(api, swarmd::v1::TaskStreams::kExec, exec->first));
+  const TaskStreamReply started = co_await ReadTaskStream(stream);
   if (!started.ok()) co_return started.status();
-  exec->stream = stream;
+  exec->stream = stream.untyped();
   api.scope.Spawn(DropOutput(exec, stream, api.clock));
   co_return EmptyResponse();
 }
@@ -176,12 +178,13 @@ class AttachedExec {
     if (request_.Header("user-agent").starts_with("docker-sdk-python")) {
       SWARM_CO_RETURN_IF_ERROR(co_await Pause(api_.scope, kPauseForPython));
     }
-    SWARM_CO_ASSIGN_OR_RETURN(const auto stream, OpenTaskStream(api_, "Exec", exec_.first));
-    exec_.stream = stream;
-    Async<Status> input = CopyInput(*stream);
+    SWARM_CO_ASSIGN_OR_RETURN(const auto stream,
+                              OpenTaskStream(api_, swarmd::v1::TaskStreams::kExec, exec_.first));
+    exec_.stream = stream.untyped();
+    Async<Status> input = CopyInput(stream);
     if (exec_.first.exec().standard_input()) input.Start(api_.scope);
     while (!client_gone_ && !exec_.exit_code) {
-      SWARM_CO_ASSIGN_OR_RETURN(const auto reply, co_await ReadTaskStream(*stream));
+      SWARM_CO_ASSIGN_OR_RETURN(const auto reply, co_await ReadTaskStream(stream));
       const bool wanted = reply->standard_error() ? exec_.wants_stderr : exec_.wants_stdout;
       if (wanted && !reply->data().empty()) {
         const bool written = co_await Write(reply->data(), reply->standard_error());
@@ -189,11 +192,11 @@ class AttachedExec {
       }
       if (reply->end_of_output()) exec_.exit_code = reply->exit_code();
     }
-    if (exec_.exit_code) (void)co_await AwaitEndOfCall(*stream);
+    if (exec_.exit_code) (void)co_await AwaitEndOfCall(stream);
     co_return Status::Ok();
   }
 
-  Async<Status> CopyInput(ClientStream& stream) {
+  Async<Status> CopyInput(const TaskCall& stream) {
     const Result<bool> copied = co_await CopyInputToTask(client_, stream);
     // A terminal has no end of input, so a client that closes its input has disconnected.
     if (!copied.ok() || (exec_.terminal() && *copied)) {
@@ -304,12 +307,12 @@ AsyncResponse ResizeExec(Api& api, const Call& call) {
   auto* size = exec->first.mutable_exec()->mutable_terminal();
   size->set_rows(rows);
   size->set_columns(columns);
-  auto stream = exec->stream.lock();
+  TaskCall stream(exec->stream.lock());
   if (!stream) co_return EmptyResponse();
   TaskStreamRequest resize;
   *resize.mutable_resize() = *size;
-  const Future<bool> sent = SendToTask(*stream, std::move(resize));
-  stream.reset();
+  const Future<bool> sent = SendNext(stream, std::move(resize));
+  stream = {};
   (void)co_await sent;
   co_return EmptyResponse();
 }

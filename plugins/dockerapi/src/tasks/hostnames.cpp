@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/json.h"
+#include "conditions/task_notes.h"
 #include "engines/finder.h"
 #include "slots/hostname.h"
 #include "swarm/times.h"
@@ -16,7 +17,7 @@ std::optional<TaskContainer> FindByHostname(const Api& api, std::string_view hos
   if (!AsksAgent(api) || hostname.size() != slots::kDefaultHostnameLength) return std::nullopt;
   std::optional<TaskContainer> newest;
   for (TaskContainer& one : api.own.Containers(hostname)) {
-    if (slots::InheritedHostname(one.task->annotations()) != hostname ||
+    if (conditions::NoteOf(one.task->annotations(), conditions::SlotNote::kHostname) != hostname ||
         one.task->status().state() > pb::RUNNING)
       continue;
     if (!newest ||

@@ -1,6 +1,7 @@
 #include "tasks/processes.h"
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sys/sysinfo.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -36,15 +37,12 @@ std::string ReadProcFile(int pid, const char* name) {
   return {bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
 }
 
-std::string TwoDigits(std::int64_t number) {
-  return (number < 10 ? "0" : "") + std::to_string(number);
-}
-
 std::string PercentText(std::int64_t part, std::int64_t whole) {
   const std::int64_t tenths = part * 1000 / std::max<std::int64_t>(whole, 1);
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
+// Uses the C library, because std::chrono would load the whole database of time zones.
 std::string StartTimeText(std::time_t now, std::int64_t age) {
   constexpr std::int64_t kDay = 86'400;
   const std::time_t start = now - age;
@@ -95,8 +93,7 @@ std::map<std::string, std::string> DescribeProcess(int pid, std::time_t now) {
   out["TTY"] =
       major(terminal) == kPseudoTerminalMajor ? "pts/" + std::to_string(minor(terminal)) : "?";
   out["STIME"] = out["START"] = StartTimeText(now, age / tick_rate);
-  out["TIME"] = TwoDigits(seconds / 3600) + ":" + TwoDigits(seconds / 60 % 60) + ":" +
-                TwoDigits(seconds % 60);
+  out["TIME"] = fmt::format("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
   out["CMD"] = out["COMMAND"] = command;
   return out;
 }

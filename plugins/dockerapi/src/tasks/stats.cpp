@@ -11,7 +11,7 @@
 #include "own_tasks/counters.h"
 #include "swarm/streams.h"
 #include "swarm/times.h"
-#include "swarmd/v1/usage.pb.h"
+#include "swarmd/v1/usage.calls.h"
 #include "tasks/container_view.h"
 
 namespace swarm::dockerapi {
@@ -28,7 +28,7 @@ Future<Result<std::shared_ptr<const GetUsageResponse>>> AskUsage(Api& api, const
   swarmd::v1::GetUsageRequest request;
   request.set_tasks(true);
   request.add_task_ids(task.id());
-  return api.manager.Call<GetUsageResponse>("/swarmd.v1.Usage/GetUsage", std::move(request));
+  return api.manager.Call(swarmd::v1::Usage::kGetUsage, std::move(request));
 }
 
 // Clients compute the CPU percentage by dividing the increase in `total_usage` by the increase in

@@ -5,8 +5,9 @@
 #include <vector>
 
 #include "engines/engines.h"
+#include "model/lifecycle.h"
 #include "swarm/objects.h"
-#include "swarmd/v1/task_lists.pb.h"
+#include "swarmd/v1/task_lists.calls.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -44,8 +45,8 @@ Async<Result<std::shared_ptr<const pb::ListTasksResponse>>> CandidatesFor(Manage
   if (IsEngineIdPrefix(name)) {
     swarmd::v1::ListTasksOfContainerRequest request;
     request.set_id_prefix(name);
-    const auto found = co_await manager.Call<pb::ListTasksResponse>(
-        "/swarmd.v1.TaskLists/ListTasksOfContainer", std::move(request));
+    const auto found =
+        co_await manager.Call(swarmd::v1::TaskLists::kListTasksOfContainer, std::move(request));
     // A Docker Engine lacks this call. If one leads, list all tasks below.
     if (found.status().code() != Code::kUnimplemented) co_return found;
   } else {
@@ -121,8 +122,7 @@ const char* TaskContainer::StateWord() const {
 }
 
 std::string_view TaskContainer::Health() const {
-  const auto& test = spec().healthcheck().test();
-  if (test.empty() || test[0] == "NONE" || state() != State::kRunning) return "none";
+  if (!model::HasHealthCheck(task->spec()) || state() != State::kRunning) return "none";
   return task->status().state() == pb::RUNNING ? "healthy" : "starting";
 }
 

@@ -1,6 +1,7 @@
 #include "tasks/task_streams.h"
 
 #include "rights/records.h"
+#include "swarm/method.h"
 #include "task_link/checks.h"
 
 namespace swarm::dockerapi {
@@ -16,23 +17,21 @@ std::string AuditMessageOf(const TaskStreamRequest& first) {
 
 }  // namespace
 
-Result<std::shared_ptr<ClientStream>> OpenTaskStream(Api& api, const std::string& method,
-                                                     TaskStreamRequest first) {
+Result<TaskCall> OpenTaskStream(Api& api,
+                                BidiStreamMethod<TaskStreamRequest, TaskStreamResponse> method,
+                                TaskStreamRequest first) {
   const std::optional<TaskContainer> own = FindOwnTask(api, first.task_id());
   if (!own && !api.manager.active()) {
     return Status(Code::kNotFound, "this node no longer has task " + first.task_id());
   }
-  if (!own) {
-    return api.manager.OpenDuplex("/swarmd.v1.TaskStreams/" + method,
-                                  Payload::Of(std::move(first)));
-  }
+  if (!own) return api.manager.Open(method, std::move(first));
   Status status = task_link::CheckFirstRequest(first, first.start_case());
   if (status.ok()) status = own->CheckIsRunning();
   if (!first.has_stat_path())
-    RecordTaskCall(api, *own->task, method, AuditMessageOf(first), status);
+    RecordTaskCall(api, *own->task, std::string(method.name()), AuditMessageOf(first), status);
   SWARM_RETURN_IF_ERROR(status);
-  std::shared_ptr<ClientStream> stream = api.own.tasks->OpenStream();
-  stream->Send(Payload::Of(std::move(first)), [](bool) {});
+  TaskCall stream(api.own.tasks->OpenStream());
+  stream.Send(std::move(first));
   return stream;
 }
 

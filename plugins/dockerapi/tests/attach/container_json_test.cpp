@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 
 #include "base/json.h"
+#include "conditions/volume_notes.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -63,7 +64,8 @@ TEST(ContainerJsonTest, NetworkModeAloneSelectsAnOverlay) {
   Json body = ParseJson(R"({"HostConfig":{"NetworkMode":"id1"}})");
   ASSERT_TRUE(UseStandIns({{"id1", SharedNetwork()}}, &body).ok());
   EXPECT_EQ(body["HostConfig"]["NetworkMode"], "shared");
-  EXPECT_EQ(body["NetworkingConfig"]["EndpointsConfig"]["shared"]["DriverOpts"][kOverlayKey],
+  EXPECT_EQ(body["NetworkingConfig"]["EndpointsConfig"]["shared"]["DriverOpts"]
+                [conditions::KeyOf(conditions::EngineNote::kOverlay)],
             "id1");
 }
 

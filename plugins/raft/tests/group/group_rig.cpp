@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "consensus/timing_label.h"
 #include "other_log.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/store_errors.h"
@@ -30,7 +29,8 @@ class WithoutProof final : public Router {
   explicit WithoutProof(Router& router) : router_(router) {}
   Result<std::unique_ptr<Registration>> Register(
       std::string_view method, std::shared_ptr<UnaryHandler> handler) noexcept override {
-    if (method == kGetTiming || method == kIdentifyLog) return std::unique_ptr<Registration>();
+    if (method == "/swarmd.v1.Managers/GetTiming" || method == "/swarmd.v1.Managers/IdentifyLog")
+      return std::unique_ptr<Registration>();
     return router_.Register(method, std::move(handler));
   }
   Result<std::unique_ptr<Registration>> Register(
@@ -248,7 +248,7 @@ void GroupRig::Propose(int at, int count) {
 void GroupRig::WriteLabel(int at, Profile profile) {
   pb::Cluster cluster;
   auto& labels = *cluster.mutable_spec()->mutable_annotations()->mutable_labels();
-  labels[std::string(consensus::kTimingLabel)] = std::string(NameOf(profile));
+  labels["swarm.raft.timing"] = std::string(NameOf(profile));
   WriteCluster(at, cluster);
 }
 

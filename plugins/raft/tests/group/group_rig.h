@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "conditions/faults.h"
 #include "conformance/consensus_suite.h"
 #include "raft_consensus.h"
 #include "rpc/router.h"
@@ -113,7 +114,7 @@ class GroupRig {
 
  private:
   struct Conditions final : conditions::Registry {
-    std::map<std::string, std::string> Labels() noexcept override { return {}; }
+    conditions::Faults OwnFaults() noexcept override { return {}; }
     void Set(const void*, std::string_view name, std::string message) noexcept override {
       raised.insert(name);
       if (message.empty()) raised.erase(name);

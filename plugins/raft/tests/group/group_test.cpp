@@ -4,7 +4,8 @@
 #include "group_rig.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/store_errors.h"
-#include "swarmkit/v1/health.pb.h"
+#include "swarmkit/v1/health.calls.h"
+#include "swarmkit/v1/raft.calls.h"
 
 namespace swarm::raft::testing {
 namespace {
@@ -26,14 +27,15 @@ class RaftGroupTest : public ::testing::Test {
     }
   }
   template <class Response, class Request>
-  Result<std::shared_ptr<const Response>> Call(int from, int to, std::string_view method,
+  Result<std::shared_ptr<const Response>> Call(int from, int to,
+                                               const UnaryMethod<Request, Response>& method,
                                                Request request) {
     std::optional<Result<std::shared_ptr<const Response>>> result;
     auto channel = rig_->network(from).Dial(GroupRig::Address(to), {});
     CallOptions options;
     options.timeout = 60s;
-    CallUnary<Response>(**channel, method, options, std::move(request),
-                        [&result](auto reply) { result = std::move(reply); });
+    CallUnary(**channel, method, options, std::move(request),
+              [&result](auto reply) { result = std::move(reply); });
     rig_->RunUntil([&] { return result.has_value(); });
     if (!result) return Status(Code::kDeadlineExceeded, "no answer");
     return *std::move(result);
@@ -41,9 +43,7 @@ class RaftGroupTest : public ::testing::Test {
   Status Leave(int from, int leader, RaftId id) {
     pb::LeaveRequest request;
     request.mutable_node()->set_raft_id(id.value());
-    return Call<pb::LeaveResponse>(from, leader, "/docker.swarmkit.v1.RaftMembership/Leave",
-                                   std::move(request))
-        .status();
+    return Call(from, leader, pb::RaftMembership::kLeave, std::move(request)).status();
   }
   bool MembersAre(std::size_t count) {
     return rig_->RunUntil([&] {
@@ -298,9 +298,7 @@ TEST_F(RaftGroupTest, OnlyTheLeaderTakesJoinsAndLeaves) {
   EXPECT_EQ(refused, Status(Code::kUnknown, std::string(store_errors::kLostLeader)));
   pb::JoinRequest request;
   request.set_addr("m9:4242");
-  const Status join =
-      Call<pb::JoinResponse>(leader, follower, "/docker.swarmkit.v1.RaftMembership/Join", request)
-          .status();
+  const Status join = Call(leader, follower, pb::RaftMembership::kJoin, request).status();
   EXPECT_EQ(join, Status(Code::kFailedPrecondition, std::string(store_errors::kLostLeader)));
 }
 
@@ -310,17 +308,14 @@ TEST_F(RaftGroupTest, AJoinerThatCannotBeReachedIsRefused) {
   const int leader = rig_->Leader();
   pb::JoinRequest request;
   request.set_addr("nowhere:4242");
-  const Status join = Call<pb::JoinResponse>((leader + 1) % 3, leader,
-                                             "/docker.swarmkit.v1.RaftMembership/Join", request)
-                          .status();
+  const Status join = Call((leader + 1) % 3, leader, pb::RaftMembership::kJoin, request).status();
   EXPECT_NE(join.message().find("could not connect to prospective new cluster member using its "
                                 "advertised address"),
             std::string::npos)
       << join;
   request.set_addr("no-port");
-  const Status invalid = Call<pb::JoinResponse>((leader + 1) % 3, leader,
-                                                "/docker.swarmkit.v1.RaftMembership/Join", request)
-                             .status();
+  const Status invalid =
+      Call((leader + 1) % 3, leader, pb::RaftMembership::kJoin, request).status();
   EXPECT_EQ(invalid,
             Status(Code::kInvalidArgument, "invalid address no-port in raft join request"));
   EXPECT_EQ(rig_->raft(leader).Members().size(), 3u);
@@ -344,8 +339,7 @@ TEST_F(RaftGroupTest, JoiningAgainChangesNothing) {
   const int again = (leader + 1) % 3;
   pb::JoinRequest request;
   request.set_addr(GroupRig::Address(again));
-  const auto join =
-      Call<pb::JoinResponse>(again, leader, "/docker.swarmkit.v1.RaftMembership/Join", request);
+  const auto join = Call(again, leader, pb::RaftMembership::kJoin, request);
   ASSERT_TRUE(join.ok()) << join.status();
   EXPECT_EQ(RaftId((*join)->raft_id()), rig_->IdOf(again));
   EXPECT_EQ((*join)->members_size(), 3);
@@ -361,7 +355,7 @@ TEST_F(RaftGroupTest, AnAddressChangesByJoiningAgain) {
   const RaftId id = rig_->IdOf(moved);
   auto router = std::make_shared<rpc::RouterImpl>();
   router->SetSelf({GroupRig::NodeId(moved), "cluster", {"swarm-manager"}});
-  auto health = router->Register("/docker.swarmkit.v1.Health/Check",
+  auto health = router->Register(pb::Health::kCheck.path,
                                  MakeUnaryHandler<pb::HealthCheckRequest>(
                                      [](const CallContextPtr&, const auto&, UnaryReply reply) {
                                        pb::HealthCheckResponse response;
@@ -373,8 +367,7 @@ TEST_F(RaftGroupTest, AnAddressChangesByJoiningAgain) {
   ASSERT_TRUE(listening.ok()) << listening.status();
   pb::JoinRequest request;
   request.set_addr("m9:4242");
-  const auto join =
-      Call<pb::JoinResponse>(moved, leader, "/docker.swarmkit.v1.RaftMembership/Join", request);
+  const auto join = Call(moved, leader, pb::RaftMembership::kJoin, request);
   ASSERT_TRUE(join.ok()) << join.status();
   EXPECT_EQ(RaftId((*join)->raft_id()), id);
   const auto knows = [&](int at) {
@@ -395,15 +388,12 @@ TEST_F(RaftGroupTest, AddressesAreResolved) {
   Make(3);
   pb::ResolveAddressRequest request;
   request.set_raft_id(rig_->IdOf(1).value());
-  const auto found =
-      Call<pb::ResolveAddressResponse>(0, 2, "/docker.swarmkit.v1.Raft/ResolveAddress", request);
+  const auto found = Call(0, 2, pb::Raft::kResolveAddress, request);
   ASSERT_TRUE(found.ok()) << found.status();
   EXPECT_EQ((*found)->addr(), GroupRig::Address(1));
   request.set_raft_id(0xabc);
-  EXPECT_EQ(
-      Call<pb::ResolveAddressResponse>(0, 2, "/docker.swarmkit.v1.Raft/ResolveAddress", request)
-          .status(),
-      Status(Code::kNotFound, "member abc not found"));
+  EXPECT_EQ(Call(0, 2, pb::Raft::kResolveAddress, request).status(),
+            Status(Code::kNotFound, "member abc not found"));
 }
 
 // Pinned by SwarmKit: whoever does not know a peer's address asks another member for it. This one
@@ -473,9 +463,7 @@ TEST_F(RaftGroupTest, ARemovedMemberIsToldSoAndNobodyElse) {
   request.mutable_message()->set_to(rig_->IdOf(leader).value());
   request.mutable_message()->set_term(1);
   const auto send = [&] {
-    return Call<pb::ProcessRaftMessageResponse>(
-               gone, leader, "/docker.swarmkit.v1.Raft/ProcessRaftMessage", request)
-        .status();
+    return Call(gone, leader, pb::Raft::kProcessRaftMessage, request).status();
   };
   EXPECT_EQ(send(), Status(Code::kNotFound, "raft: member was removed from the cluster",
                            Cause::kMemberRemoved));
@@ -490,10 +478,7 @@ TEST_F(RaftGroupTest, NobodySpeaksForAnotherNode) {
   request.mutable_message()->set_from(rig_->IdOf(1).value());
   request.mutable_message()->set_to(rig_->IdOf(0).value());
   request.mutable_message()->set_term(99);
-  EXPECT_EQ(Call<pb::ProcessRaftMessageResponse>(
-                2, 0, "/docker.swarmkit.v1.Raft/ProcessRaftMessage", request)
-                .status()
-                .code(),
+  EXPECT_EQ(Call(2, 0, pb::Raft::kProcessRaftMessage, request).status().code(),
             Code::kPermissionDenied);
   EXPECT_TRUE(rig_->CommitOne());
 }
@@ -753,7 +738,7 @@ TEST_F(RaftGroupTest, MalformedStreamsAreRefused) {
   using Frames = std::vector<pb::StreamRaftMessageRequest>;
   const auto send = [&](const Frames& frames) {
     auto channel = rig_->network(1).Dial(GroupRig::Address(0), {});
-    auto stream = (*channel)->Open("/docker.swarmkit.v1.Raft/StreamRaftMessage", {});
+    auto stream = (*channel)->Open(pb::Raft::kStreamRaftMessage.path, {});
     std::optional<Status> outcome;
     stream->Read([&outcome](auto reply) { outcome = reply.ok() ? Status::Ok() : reply.status(); });
     for (const auto& frame : frames) stream->Send(::swarm::Payload::Of(frame), [](bool) {});

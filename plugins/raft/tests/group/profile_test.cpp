@@ -6,6 +6,7 @@
 
 #include "group_rig.h"
 #include "swarm/rpc_typed.h"
+#include "swarmkit/v1/raft.calls.h"
 
 namespace swarm::raft::testing {
 namespace {
@@ -44,9 +45,8 @@ class RaftProfileTest : public ::testing::Test {
     auto channel = rig_->network(from).Dial(GroupRig::Address(leader), {});
     CallOptions options;
     options.timeout = 60s;
-    CallUnary<pb::LeaveResponse>(**channel, "/docker.swarmkit.v1.RaftMembership/Leave", options,
-                                 std::move(request),
-                                 [&result](const auto& reply) { result = reply.status(); });
+    CallUnary(**channel, pb::RaftMembership::kLeave, options, std::move(request),
+              [&result](const auto& reply) { result = reply.status(); });
     RunLoaded([&] { return result.has_value(); });
     return result.value_or(Status(Code::kDeadlineExceeded, "no answer"));
   }

@@ -127,7 +127,7 @@ TEST_P(StoreSuite, EventsKeepACopyEqual) {
   }
   for (const CommitPtr& commit : watcher->commits) {
     for (const Event& e : commit->events) {
-      const auto& service = static_cast<const pb::Service&>(*e.object);
+      const auto& service = *e.As<pb::Service>();
       if (e.change == Change::kRemove) {
         copy.erase(service.id());
       } else {

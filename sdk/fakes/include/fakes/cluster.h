@@ -4,7 +4,7 @@
 //   fakes::FakeCluster cluster(swarm_plugin_my_feature);
 //   cluster.StartLeader();
 //   cluster.StartNode("w1", pb::WORKER);
-//   auto pins = cluster.Call<ListPinsResponse>("/example.Pins/ListPins", ListPinsRequest());
+//   auto pins = cluster.Call(example::Pins::kListPins, {});
 //
 // Of the control API, the cluster serves only RemoveService, RemoveSecret, RemoveConfig and
 // RemoveNetwork, without their checks. Use Serve to add or replace a method.
@@ -38,6 +38,10 @@ class FakeCluster final : public World {
   void StopNode(const std::string& id);
 
   // Answers a method with `serve(request, reply)`.
+  template <class Request, class Response, class Fn>
+  void Serve(UnaryMethod<Request, Response> method, Fn serve) {
+    Serve<Request>(method.path, std::move(serve));
+  }
   template <class Request, class Fn>
   void Serve(const std::string& method, Fn serve) {
     served_.erase(method);
@@ -49,6 +53,11 @@ class FakeCluster final : public World {
   }
 
   // Calls a method as a client of the control socket does, and waits for the answer.
+  template <class Request, class Response>
+  Result<Response> Call(UnaryMethod<Request, Response> method,
+                        const std::type_identity_t<Request>& request) {
+    return Call<Response>(method.path, request);
+  }
   template <class Response, class Request>
   Result<Response> Call(const std::string& method, const Request& request) {
     SWARM_ASSIGN_OR_RETURN(const Payload answer, CallWith(method, Payload::Of(request)));

@@ -3,7 +3,7 @@
 //
 //   fakes::Manager manager({&swarm_plugin_my_control}, kControlRole);
 //   manager.Start();
-//   auto nodes = manager.Call<pb::ListNodesResponse>("Control/ListNodes", pb::ListNodesRequest());
+//   auto nodes = manager.Call(pb::Control::kListNodes, {});
 #pragma once
 
 #include <functional>
@@ -21,6 +21,7 @@
 #include "fakes/reference_store.h"
 #include "fakes/repeating_store.h"
 #include "fakes/router.h"
+#include "swarm/method.h"
 #include "swarm/simulation.h"
 
 namespace swarm::fakes {
@@ -131,9 +132,20 @@ class Manager {
 
   // --- calls ---
 
-  // `method` is a full method name, or the short name of a SwarmKit method, such as
-  // "Dispatcher/Heartbeat". `worker` is the ID of the calling node. If it is empty, the call comes
-  // over the control socket.
+  // `worker` is the ID of the calling node. If it is empty, the call comes over the control socket.
+  template <class Request, class Response>
+  Result<Response> Call(UnaryMethod<Request, Response> method,
+                        const std::type_identity_t<Request>& request,
+                        const std::string& worker = "") {
+    return Call<Response>(method.path, request, worker);
+  }
+  template <class Request, class Response>
+  std::unique_ptr<Received<Response>> Open(ServerStreamMethod<Request, Response> method,
+                                           const std::type_identity_t<Request>& request,
+                                           const std::string& worker = "") {
+    return Open<Response>(method.path, request, worker);
+  }
+  // These take a path, or the short name of a SwarmKit method, such as "Dispatcher/Heartbeat".
   template <class Response, class Request>
   Result<Response> Call(const std::string& method, const Request& request,
                         const std::string& worker = "") {

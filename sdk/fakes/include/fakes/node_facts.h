@@ -45,7 +45,7 @@ class FakeNode final : public NodeFacts {
   std::uint32_t TaskCountOf(const std::string& service_id) const noexcept override {
     return Count([&service_id](const Task& task) { return task.service_id == service_id; });
   }
-  void VisitTasks(Function<bool(const Task&)> visit) const noexcept override {
+  void VisitTasks(Function<bool(const Task&)> visit) const override {
     for (const auto& task : tasks) {
       if (!visit(*task)) return;
     }

@@ -2,7 +2,7 @@
 // if the current manager becomes unreachable.
 //
 //   kit::ManagerStream<Report, Order> stream_{
-//       loop_, logger, {.method = "/example.v1.Nodes/Follow"}, [this](const auto& order) { ... }};
+//       loop_, logger, example::Nodes::kFollow, {}, [this](const auto& order) { ... }};
 //   stream_.Attach(managers, runtime.NewRandom());  // from WorkerDuty::BeginDuty
 //
 // The manager should begin each stream with the whole state, because messages may have been lost.
@@ -18,12 +18,14 @@
 #include "swarm/agent.h"
 #include "swarm/backoff.h"
 #include "swarm/log.h"
+#include "swarm/method.h"
 #include "swarm/rpc.h"
 
 namespace swarm::kit {
 
 struct StreamOptions {
-  std::string method;
+  // The method's path. The constructor that takes the method sets it.
+  std::string method = {};
   // Set this for a method that takes a single request instead of a stream of requests.
   std::optional<Payload> request = std::nullopt;
   // If set, the stream ends when no message arrives for this long. Use it if the manager sends
@@ -94,6 +96,13 @@ class UntypedManagerStream {
 template <class Up, class Down>
 class ManagerStream final : public UntypedManagerStream {
  public:
+  template <MethodKind kKind>
+    requires(kKind != MethodKind::kUnary)
+  ManagerStream(const std::weak_ptr<Loop>& loop, Logger logger, RpcMethod<Up, Down, kKind> method,
+                StreamOptions options,
+                Function<void(const std::shared_ptr<const Down>&)> on_message)
+      : ManagerStream(loop, std::move(logger), WithMethod(std::move(options), method.path),
+                      std::move(on_message)) {}
   ManagerStream(const std::weak_ptr<Loop>& loop, Logger logger, StreamOptions options,
                 Function<void(const std::shared_ptr<const Down>&)> on_message)
       : UntypedManagerStream(loop, std::move(logger), std::move(options),
@@ -107,6 +116,12 @@ class ManagerStream final : public UntypedManagerStream {
   // sent, unless the stream has ended by then.
   void Send(Up message, Function<void()> sent = [] {}) {
     SendPayload(Payload::Of(std::move(message)), std::move(sent));
+  }
+
+ private:
+  static StreamOptions WithMethod(StreamOptions options, const char* path) {
+    options.method = path;
+    return options;
   }
 };
 

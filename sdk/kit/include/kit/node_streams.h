@@ -1,7 +1,7 @@
 // The leader's side of the streams that nodes open with ManagerStream: one stream for each node.
 //
 //   kit::NodeStreams<Report, Order> nodes_{context_, on_open, on_report};
-//   methods_.Add("Follow", nodes_.Handler());  // in Begin
+//   methods_.Add(example::Nodes::kFollow, nodes_.Handler());  // in Begin
 //
 // Threading: [loop], the component's. The object must live as long as the component's logic.
 #pragma once

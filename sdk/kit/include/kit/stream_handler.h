@@ -14,7 +14,7 @@ std::shared_ptr<StreamHandler> MakeStreamHandler(Fn open) {
   class Handler final : public StreamHandler {
    public:
     explicit Handler(Fn fn) : fn_(std::move(fn)) {}
-    void Open(ServerStreamPtr stream) noexcept override { fn_(std::move(stream)); }
+    void Open(ServerStreamPtr stream) override { fn_(std::move(stream)); }
 
    private:
     Fn fn_;

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <swarm/files.h>
 
-#include "example/reboots.pb.h"
+#include "example/reboots.calls.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_every_node_template;
 
@@ -13,8 +13,8 @@ class EveryNode : public testing::Test {
   // Returns the nodes that are listed after that time.
   std::string PendingAfter(Duration time) {
     cluster_.sim().RunFor(time);
-    const auto listed = cluster_.Call<example::ListRebootsResponse>("/example.Reboots/ListReboots",
-                                                                    example::ListRebootsRequest());
+    const auto listed =
+        cluster_.Call(example::Reboots::kListReboots, example::ListRebootsRequest());
     std::string names;
     for (const auto& reboot : listed.value().reboots()) names += reboot.hostname() + " ";
     return names;
@@ -41,8 +41,8 @@ TEST_F(EveryNode, WorkersAndManagersReportThroughChangesOfLeaderAndRole) {
   cluster_.StartNode("w1", pb::MANAGER);
   cluster_.StopNode("m1");
   ASSERT_TRUE(worker.RemoveAll("/flag").ok());
-  const auto checked = cluster_.Call<example::CheckRebootsResponse>("/example.Reboots/CheckReboots",
-                                                                    example::CheckRebootsRequest());
+  const auto checked =
+      cluster_.Call(example::Reboots::kCheckReboots, example::CheckRebootsRequest());
   EXPECT_EQ(checked.value().asked(), 1U);
   EXPECT_EQ(PendingAfter(1s), "m1 ");
 

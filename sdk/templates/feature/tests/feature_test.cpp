@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 #include <kit/caller.h>
 
-#include "example/expiry.pb.h"
+#include "example/expiry.calls.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_feature_template;
 
@@ -21,7 +21,7 @@ TEST(Feature, AStackEndsInTimeAlsoUnderTheNextLeader) {
   example::SetExpiryRequest request;
   request.set_stack("preview");
   request.mutable_ttl()->set_seconds(3600);
-  ASSERT_TRUE(cluster.Call<example::Expiry>("/example.Expiries/SetExpiry", request).ok());
+  ASSERT_TRUE(cluster.Call(example::Expiries::kSetExpiry, request).ok());
 
   const auto is_gone = [&cluster] { return !cluster.Service("web"); };
   EXPECT_FALSE(cluster.Until(is_gone, std::chrono::minutes(59)));

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "text/utf8.h"
+#include "gotext/runes.h"
 #include "variables/env_file.h"
 #include "variables/interpolation.h"
 
@@ -209,7 +209,7 @@ TEST(VariablesFuzzTest, AnyTextIsReadOrRefusedAndEscapedTextIsReadBack) {
     ASSERT_EQ(Interpolated(EscapeDollars(input)), input);
     for (const EnvFormat format : {EnvFormat::kCompose, EnvFormat::kRaw}) {
       for (const auto& [name, value] : Parsed(input, format)) {
-        ASSERT_TRUE(!name.empty() && text::IsUtf8(name) && text::IsUtf8(value)) << input;
+        ASSERT_TRUE(!name.empty() && gotext::IsUtf8(name) && gotext::IsUtf8(value)) << input;
         ASSERT_TRUE(name != "error" || value.starts_with("f:")) << input;
         accepted += name != "error" ? 1 : 0;
       }

@@ -1,6 +1,6 @@
 // Keys that mean something else to Compose than to Docker Swarm. They get Compose's meaning.
 #include "convert_test.h"
-#include "jobs/completion.h"
+#include "model/service.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -42,10 +42,10 @@ TEST_F(ConvertTest, ALinkThatCannotWorkIsReported) {
 
 TEST_F(ConvertTest, AServiceWithoutDeployMayComplete) {
   for (const char* keys : {"", "restart: 'no'", "restart: on-failure"}) {
-    EXPECT_TRUE(jobs::MayComplete(Spec(keys).annotations())) << keys;
+    EXPECT_TRUE(model::Of(Spec(keys)).restart().may_complete) << keys;
   }
   for (const char* keys : {"restart: unless-stopped", "deploy: {replicas: 1}"}) {
-    EXPECT_FALSE(jobs::MayComplete(Spec(keys).annotations())) << keys;
+    EXPECT_FALSE(model::Of(Spec(keys)).restart().may_complete) << keys;
   }
 }
 

@@ -1,8 +1,8 @@
 // Tests the conversion across services and objects: dependencies, builds, secrets and equivalent
 // forms.
 #include "convert_test.h"
+#include "model/options.h"
 #include "rollout/equivalence.h"
-#include "service/labels.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -118,16 +118,15 @@ TEST_F(ConvertTest, AnotherAddressReplacesTheTasks) {
 
 // Nodes read each label that may also stand on a container, unless a plugin on the leader reads it.
 TEST_F(ConvertTest, ChangingALabelForServicesOrContainersReplacesTheTasks) {
-  using services::OwnLabel;
   const pb::ServiceSpec stored = Spec("command: [a]");
   std::vector<std::string> checked;
-  for (const OwnLabel& label : services::OwnLabels()) {
-    if (label.places != (OwnLabel::kService | OwnLabel::kContainer) || !label.plugin.empty())
+  for (const option::Declaration* label : option::All()) {
+    if (label->places != (option::kService | option::kContainer) || !label->plugin.empty())
       continue;
     pb::ServiceSpec wanted = stored;
-    (*wanted.mutable_annotations()->mutable_labels())[checked.emplace_back(label.key)] = "changed";
+    (*wanted.mutable_annotations()->mutable_labels())[checked.emplace_back(label->key)] = "changed";
     rollout::AlignWithStored(stored, &wanted);
-    EXPECT_EQ(wanted.task().force_update(), 1U) << label.key;
+    EXPECT_EQ(wanted.task().force_update(), 1U) << label->key;
   }
   EXPECT_THAT(checked, testing::Contains("swarm.docker-socket"));
 }
@@ -171,6 +170,15 @@ volumes: {data: {}}
   EXPECT_EQ(second.needs.at("web-pre-start-1").condition, Condition::kCompleted);
   EXPECT_EQ(stack.services[3].second.needs.at("web-pre-start-2").condition, Condition::kCompleted);
   EXPECT_THAT(warnings_, testing::ElementsAre(testing::HasSubstr("files in /cache")));
+}
+
+TEST_F(ConvertTest, APreStartStepIsASecondWriterOnlyOfData) {
+  for (const char* mount : {"/d:/d:ro", "/var/run/docker.sock:/s", "/dev/fuse:/f", "/tmp:/t"}) {
+    const std::string keys =
+        std::string("pre_start: [{command: a}], deploy: {labels: {swarm.volumes: exclusive}}, ") +
+        "volumes: ['" + mount + "']";
+    EXPECT_EQ(Convert(Web(keys)).services.size(), 2U) << mount;
+  }
 }
 
 TEST_F(ConvertTest, PreStartStepsThatCannotWorkAreRefused) {

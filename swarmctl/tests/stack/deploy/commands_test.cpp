@@ -10,6 +10,7 @@
 #include "../../objects.h"
 #include "base/json.h"
 #include "manager/releases.h"
+#include "model/service.h"
 #include "rollout/history.h"
 #include "stacks/cluster_state.h"
 #include "task_counts/verdict.h"
@@ -82,7 +83,7 @@ class StackCommandTest : public CommandTest {
       task.set_service_id(id);
       task.set_node_id(node_);
       *task.mutable_spec() = services_.at(id).spec().task();
-      if (task_counts::IsJob(services_.at(id).spec())) task.mutable_job_iteration();
+      if (model::Of(services_.at(id)).IsJob()) task.mutable_job_iteration();
       const pb::TaskState state = states_.contains(id) ? states_.at(id) : pb::RUNNING;
       task.set_desired_state(state == pb::FAILED ? pb::SHUTDOWN : pb::RUNNING);
       task.mutable_status()->set_state(state);

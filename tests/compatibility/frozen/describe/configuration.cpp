@@ -12,6 +12,7 @@
 #include "config/values.h"
 #include "describe.h"
 #include "host/registry.h"
+#include "standard/standard_set.h"
 #include "swarm/check.h"
 
 namespace swarm::frozen {
@@ -122,7 +123,7 @@ void DescribeConfiguration(const Paths& plugin_folders) {
   const auto find = [&](std::string_view name, const Paths&) {
     return registry.Load(name, plugin_folders);
   };
-  DescribeDefaults(config::Load("", "", {}, find));
+  DescribeDefaults(config::Load("", "", {}, find, standard::Plugins()));
 }
 
 }  // namespace swarm::frozen

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 
 #include "swarm/times.h"
@@ -19,14 +18,6 @@ inline WallTime BoundedTime(const TaskTime& time) {
 
 inline WallTime BoundedTime(const google::protobuf::Timestamp& time) {
   return BoundedTime(TaskTime{time.seconds(), time.nanos(), true});
-}
-
-// Returns how long a replacement task waits for the old task to stop while the old task's node is
-// up. The node needs some time beyond the grace period to kill the task and to report that.
-inline Duration StopTimeoutOf(const pb::TaskSpec& spec) {
-  return std::max<Duration>(
-      std::chrono::minutes(1),
-      ToDuration(spec.container().stop_grace_period()) + std::chrono::seconds(30));
 }
 
 }  // namespace swarm::base

@@ -1,4 +1,4 @@
-// Strings, times and durations as protobuf writes them in JSON.
+// Strings and times as protobuf writes them in JSON.
 #pragma once
 
 #include <cstdint>
@@ -11,9 +11,8 @@ namespace swarm::text {
 // text are escaped.
 void AppendString(std::string_view text, std::string& out);
 
-// These append a text like "2030-01-31T12:00:00.500Z" or "1.500s", in quotes, with any fraction in
-// 3, 6 or 9 digits. They return false and append nothing if the value is outside protobuf's range.
+// Appends a text like "2030-01-31T12:00:00.500Z", in quotes. Returns false and appends nothing if
+// the time is outside protobuf's range.
 bool AppendTime(std::int64_t seconds, std::int32_t nanos, std::string& out);
-bool AppendDuration(std::int64_t seconds, std::int32_t nanos, std::string& out);
 
 }  // namespace swarm::text

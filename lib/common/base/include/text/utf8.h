@@ -14,7 +14,6 @@ class Message;
 
 namespace swarm::text {
 
-bool IsUtf8(std::string_view text);
 // Returns the text with each run of invalid bytes replaced by one U+FFFD.
 std::string Repaired(std::string_view text);
 

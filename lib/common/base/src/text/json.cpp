@@ -2,16 +2,14 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
-#include <cstdio>
 
+#include "base/encoding.h"
+#include "base/time_text.h"
 #include "gotext/runes.h"
 #include "text/utf8.h"
 
 namespace swarm::text {
 namespace {
-
-constexpr std::int32_t kNanosPerSecond = 1'000'000'000;
 
 // Whether each byte is written unescaped. A table is used, because this test dominates the time for
 // writing long lists.
@@ -44,53 +42,14 @@ bool IsHidden(char32_t c) {
 
 void AppendRune(std::string_view rune, std::string& out) {
   const char32_t c = gotext::DecodeRune(rune);
-  switch (c) {
-    case '"':
-      out += "\\\"";
-      return;
-    case '\\':
-      out += "\\\\";
-      return;
-    case '\b':
-      out += "\\b";
-      return;
-    case '\f':
-      out += "\\f";
-      return;
-    case '\n':
-      out += "\\n";
-      return;
-    case '\r':
-      out += "\\r";
-      return;
-    case '\t':
-      out += "\\t";
-      return;
-    default:
-      break;
-  }
-  if (c >= ' ' && c != '<' && c != '>' && !IsHidden(c)) {
+  constexpr std::u32string_view kNamed = U"\"\\\b\f\n\r\t";
+  if (const std::size_t at = kNamed.find(c); at != kNamed.npos) {
+    out += {'\\', R"("\bfnrt)"[at]};
+  } else if (c >= ' ' && c != '<' && c != '>' && !IsHidden(c)) {
     out += rune;
-    return;
+  } else {
+    out += "\\u" + base::FormatHex(c, 4);
   }
-  char text[11];
-  std::snprintf(text, sizeof text, "\\u%04x", static_cast<unsigned>(c));
-  out += text;
-}
-
-void AppendDigits(std::uint64_t number, int digits, std::string& out) {
-  char text[20];
-  for (int i = digits; i > 0; --i, number /= 10) text[i - 1] = static_cast<char>('0' + number % 10);
-  out.append(text, static_cast<std::size_t>(digits));
-}
-
-void AppendFraction(std::int32_t nanos, std::string& out) {
-  if (nanos == 0) return;
-  out += '.';
-  const auto number = static_cast<std::uint64_t>(nanos);
-  if (nanos % 1'000'000 == 0) return AppendDigits(number / 1'000'000, 3, out);
-  if (nanos % 1'000 == 0) return AppendDigits(number / 1'000, 6, out);
-  AppendDigits(number, 9, out);
 }
 
 }  // namespace
@@ -109,41 +68,10 @@ void AppendString(std::string_view text, std::string& out) {
 }
 
 bool AppendTime(std::int64_t seconds, std::int32_t nanos, std::string& out) {
-  using namespace std::chrono;
-  constexpr std::int64_t kFirst = -62'135'596'800;  // 0001-01-01
-  constexpr std::int64_t kLast = 253'402'300'799;   // 9999-12-31
-  if (seconds < kFirst || seconds > kLast || nanos < 0 || nanos >= kNanosPerSecond) return false;
-  const auto time = sys_seconds(std::chrono::seconds(seconds));
-  const auto day = floor<days>(time);
-  const year_month_day date(day);
-  const hh_mm_ss clock(time - day);
+  if (!base::IsWritableTime(seconds, nanos)) return false;
   out += '"';
-  AppendDigits(static_cast<std::uint64_t>(static_cast<int>(date.year())), 4, out);
-  out += '-';
-  AppendDigits(static_cast<unsigned>(date.month()), 2, out);
-  out += '-';
-  AppendDigits(static_cast<unsigned>(date.day()), 2, out);
-  out += 'T';
-  AppendDigits(static_cast<std::uint64_t>(clock.hours().count()), 2, out);
-  out += ':';
-  AppendDigits(static_cast<std::uint64_t>(clock.minutes().count()), 2, out);
-  out += ':';
-  AppendDigits(static_cast<std::uint64_t>(clock.seconds().count()), 2, out);
-  AppendFraction(nanos, out);
-  out += "Z\"";
-  return true;
-}
-
-bool AppendDuration(std::int64_t seconds, std::int32_t nanos, std::string& out) {
-  constexpr std::int64_t kMost = 315'576'000'000;  // 10,000 years
-  const bool mixed = (seconds < 0 && nanos > 0) || (seconds > 0 && nanos < 0);
-  if (seconds < -kMost || seconds > kMost || mixed) return false;
-  if (nanos <= -kNanosPerSecond || nanos >= kNanosPerSecond) return false;
+  base::AppendTimeText(seconds, nanos, base::Fraction::kThousands, out);
   out += '"';
-  if (seconds < 0 || nanos < 0) out += '-';
-  out += std::to_string(std::max(seconds, -seconds));
-  AppendFraction(std::max(nanos, -nanos), out);
-  out += "s\"";
   return true;
 }
 

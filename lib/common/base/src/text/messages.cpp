@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "gotext/gotext.h"
+#include "gotext/runes.h"
 #include "text/utf8.h"
 
 namespace swarm::text {
@@ -58,7 +59,7 @@ std::optional<InvalidString> FindInvalidString(const Descriptor& type, std::stri
     const auto* field = type.FindFieldByNumber(WireFormatLite::GetTagFieldNumber(tag));
     if (field == nullptr) continue;
     const std::string_view value = encoded.substr(in.CurrentPosition() - size, size);
-    if (field->type() == FieldDescriptor::TYPE_STRING && !IsUtf8(value)) {
+    if (field->type() == FieldDescriptor::TYPE_STRING && !gotext::IsUtf8(value)) {
       return InvalidString{IndexedName(*field, index), std::string(value)};
     }
     if (field->type() != FieldDescriptor::TYPE_MESSAGE) continue;

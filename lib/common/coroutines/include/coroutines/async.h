@@ -26,6 +26,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "swarm/bind.h"
 #include "swarm/function.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
@@ -56,6 +57,11 @@ class AsyncScope {
 
   // [any]
   const std::shared_ptr<Loop>& loop() const { return loop_; }
+  // Returns a callable for any thread: `fn` then runs on the loop, unless the scope is gone.
+  template <class Fn>
+  auto Bind(Fn fn) const {
+    return swarm::Bind(loop_, std::weak_ptr(spawned_), std::move(fn));
+  }
   // Runs `work` up to its first suspension, and keeps it until it ends. An error is logged.
   void Spawn(Async<Status> work);
   // Like the overload above, but passes the result to `done`.
@@ -196,6 +202,12 @@ class [[nodiscard]] Future {
         if (state->waiter) state->waiter.resume();
       });
     };
+  }
+
+  // Whether the callback has been called.
+  bool ready() const {
+    const std::lock_guard lock(state_->mutex);
+    return state_->value.has_value();
   }
 
   auto operator co_await() const noexcept { return Awaiter(state_.get()); }

@@ -1,10 +1,7 @@
-// The names under which other plugins find the domains' certificates and alerts in the store.
+// The name under which other plugins find the alerts about certificates in the store.
 #pragma once
 
 namespace swarm::domains {
-
-// A secret with this label holds a certificate, its chain and its key.
-inline constexpr char kCertificateLabel[] = "swarm.certificate";
 
 // The kind, the name and the ID of the Resource in which the gateway says what is wrong with
 // certificates. Its payload is a swarmd.v1.CertificateAlerts. It is absent while all is well.

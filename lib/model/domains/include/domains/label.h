@@ -19,7 +19,6 @@ namespace swarm::domains {
 
 namespace pb = ::docker::swarmkit::v1;
 
-inline constexpr std::string_view kLabel = "swarm.domain";
 inline constexpr std::size_t kMostRoutes = 100;  // per service
 
 struct Route {
@@ -39,8 +38,6 @@ bool IsPath(std::string_view path);
 Result<std::vector<Route>> Parse(std::string_view value);
 // Returns the value of swarm.domain, or null if the service has no such label.
 const std::string* LabelOf(const pb::ServiceSpec& spec);
-// Like LabelOf, for a related label such as swarm.domain.allow.
-const std::string* RuleLabelOf(const pb::ServiceSpec& spec, const std::string& key);
 // Returns no routes if the label is absent or invalid (a Docker Engine accepts any value), if the
 // service is a job, or if its containers have no network (the label swarm.network-mode).
 std::vector<Route> RoutesOf(const pb::ServiceSpec& spec);

@@ -13,20 +13,17 @@ namespace swarm::network_report {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// A label of the cluster: "true", or "false" if an operator has accepted unencrypted traffic. An
-// agent receives the setting as an engine label in its copy of the node.
-inline constexpr const char* kEncryptLabel = "swarm.encrypt";
-// An engine label: kEncryptionOff, kEncryptionOn, or the reason why the node cannot encrypt.
-inline constexpr const char* kEncryptionLabel = "swarm.network.encryption";
+// A node's conditions::NodeFact::kEncryption is one of these, or the reason why it cannot encrypt.
 inline constexpr std::string_view kEncryptionOff = "off";
 inline constexpr std::string_view kEncryptionOn = "on";
 
-// Returns nothing if the setting is absent. Traffic is then not encrypted.
+// Reads option::kEncrypt, which is false if an operator has accepted unencrypted traffic. Returns
+// nothing if the setting is absent. Traffic is then not encrypted.
 std::optional<bool> EncryptionSetting(const pb::ClusterSpec& spec);
 // Reads the setting from the copy of a node that its agent gets. Returns nothing if the leader has
 // sent no setting; the node then keeps its current behaviour.
 std::optional<bool> EncryptionSetting(const pb::Node& node);
-// Writes the cluster's setting into the copy of a node that its agent gets.
+// Writes the cluster's setting into the copy of a node that its agent gets, as an engine label.
 void SetEncryptionSetting(std::optional<bool> setting, pb::Node* node);
 
 // Fails with the reason if the node must not be part of a cluster that encrypts.

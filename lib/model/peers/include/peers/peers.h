@@ -8,9 +8,6 @@
 
 namespace swarm::peers {
 
-// The engine label in which an agent reports the version of swarmd.
-inline constexpr std::string_view kAgentVersionLabel = "swarm.agent-version";
-
 // Returns the node's version of swarmd, or "" if the node has reported none.
 std::string_view ReleaseOf(const pb::NodeDescription& node);
 

@@ -13,10 +13,9 @@
 
 namespace swarm::plugin_list {
 
-// The value looks like "agent,house-rules@1.2,raft;executor-oci". The plugins after the semicolon
-// are executors and network plugins, which depend on the machine. To save space, a version is
-// omitted if it equals swarmd's version.
-inline constexpr char kLabel[] = "swarm.plugins";
+// A node's conditions::NodeFact::kPlugins looks like "agent,house-rules@1.2,raft;executor-oci". The
+// plugins after the semicolon are executors and network plugins, which depend on the machine. To
+// save space, a version is omitted if it equals swarmd's version.
 
 struct Plugin {
   std::string version;  // if empty, the version is that of swarmd

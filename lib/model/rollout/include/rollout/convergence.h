@@ -7,14 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "reasons/reasons.h"
+#include "conditions/task_status.h"
 #include "swarm/store.h"
 #include "task_counts/list_view.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
-
-using task_counts::IsJob;
 
 // One look at a service.
 struct Observation {
@@ -63,7 +61,7 @@ std::string ReasonOf(const Task& task);
 std::string ReasonOf(const pb::Task& task);
 // Whether a line for the user says that a task waits for its data. Such a line ends with advice, so
 // it is not cut.
-inline bool WaitsForVolume(const std::string& line) { return reasons::QuotesDataWait(line); }
+inline bool WaitsForVolume(const std::string& line) { return conditions::QuotesDataWait(line); }
 // What its executor says of a long step, such as the pull of an image; or "".
 std::string ProgressOf(const pb::Task& task);
 

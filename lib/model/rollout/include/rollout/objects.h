@@ -3,8 +3,7 @@
 
 #include <string>
 
-#include "jobs/one_off.h"
-#include "kit/caller.h"
+#include "model/service.h"
 #include "swarm/store.h"
 #include "swarm/store_errors.h"
 
@@ -28,23 +27,15 @@ const std::string& NameOf(const Object& object) {
   return object.spec().annotations().name();
 }
 
-// Returns "" for an object that belongs to no stack.
-template <class Object>
-std::string StackOf(const Object& object) {
-  const auto& labels = object.spec().annotations().labels();
-  const auto found = labels.find(access::kStackLabel);
-  return found == labels.end() ? "" : found->second;
-}
-
 // A job of `swarmctl run` does not count as a service of the stack. It has the stack's label only
 // for access control.
 inline bool IsServiceOf(const std::string& stack, const pb::Service& service) {
-  return StackOf(service) == stack && !jobs::IsOneOff(service.spec());
+  return model::Of(service).deployed_stack() == stack;
 }
 
 template <class Object>
 std::string OwnerText(const Object& object) {
-  const std::string stack = StackOf(object);
+  const std::string& stack = model::StackOf(object);
   return stack.empty() ? "no stack" : "the stack " + stack;
 }
 

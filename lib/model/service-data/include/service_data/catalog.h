@@ -2,9 +2,9 @@
 // local-volumes provides it, so the other plugins need not know that plugin's records.
 #pragma once
 
-#include <algorithm>
 #include <string>
 
+#include "model/service.h"
 #include "swarm/plugin.h"
 #include "swarm/store.h"
 
@@ -41,8 +41,7 @@ class Catalog {
 
   // Returns whether the service has data on a node or in a cluster volume.
   bool HasData(const pb::ServiceSpec& spec, const Reader& store) const {
-    return std::ranges::contains(spec.task().container().mounts(), pb::Mount::CLUSTER,
-                                 &pb::Mount::type) ||
+    return model::Of(spec).HasMount(model::Mount::Kind::kCluster) ||
            HasDataOnNodes(spec.annotations().name(), store);
   }
 };

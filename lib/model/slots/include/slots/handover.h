@@ -4,25 +4,19 @@
 // Threading: [any]; pure functions.
 #pragma once
 
+#include "conditions/task_notes.h"
+#include "model/service.h"
 #include "slots/standbys.h"
 #include "swarm/store.h"
 #include "swarm/task.h"
 
 namespace swarm::slots {
 
-// The scheduler sets this label on a successor that needs the ports, reservations or volumes of its
-// predecessor. The value is the predecessor's ID.
-inline constexpr const char* kNeedsEndLabel = "swarm.needs-end-of";
-// With this label and the value "force", a drained node's tasks stop without waiting for their
-// successors.
-inline constexpr const char* kDrainLabel = "swarm.drain";
-inline constexpr const char* kForcedDrain = "force";
-
 // Returns the slot's other task that has a node and the desired state RUNNING, or null. Tasks of
 // jobs have no predecessor, and standbys (see standbys.h) take no part in handovers.
 inline TaskPtr PredecessorOf(const Task& next, const Reader& store) {
-  const bool job = next.extras && next.extras->has_job_iteration;
-  if (job || IsStandby(next) || next.service_id.empty() || (next.slot == 0 && next.node_id.empty()))
+  if (model::Of(next).IsJob() || IsStandby(next) || next.service_id.empty() ||
+      (next.slot == 0 && next.node_id.empty()))
     return nullptr;
   TaskPtr found;
   const By by = next.slot != 0 ? By::Slot(next.service_id, next.slot) : By::Node(next.node_id);
@@ -40,10 +34,7 @@ inline TaskPtr PredecessorOf(const Task& next, const Reader& store) {
 
 // Whether `next` cannot start while `old` runs, whatever the update order is.
 inline bool NeedsEndOf(const Task& next, const Task& old) {
-  if (!next.extras) return false;
-  const auto& labels = next.extras->annotations.labels();
-  const auto found = labels.find(kNeedsEndLabel);
-  return found != labels.end() && found->second == old.id;
+  return conditions::NoteOf(next, conditions::SlotNote::kNeedsEndOf) == old.id;
 }
 
 // Whether the update order, or during a rollback the rollback order, is start-first.
@@ -55,10 +46,9 @@ inline bool StartsFirst(const pb::Service& service) {
          pb::UpdateConfig::START_FIRST;
 }
 
+// Whether the drained node's tasks stop without waiting for their successors.
 inline bool IsDrainForced(const pb::Node& node) {
-  const auto& labels = node.spec().annotations().labels();
-  const auto found = labels.find(kDrainLabel);
-  return found != labels.end() && found->second == kForcedDrain;
+  return option::kDrain.In(node.spec().annotations()) == option::Drain::kForce;
 }
 
 }  // namespace swarm::slots

@@ -1,30 +1,22 @@
 // A slot keeps the hostname of its first task, because programs such as RabbitMQ store their data
-// under the hostname. Each later task of the slot carries that name in a label.
+// under the hostname. Each later task of the slot carries that name in a note.
 // Threading: [any]; pure functions.
 #pragma once
 
 #include <cstddef>
-#include <memory>
 #include <string>
-#include <utility>
 
+#include "conditions/task_notes.h"
 #include "swarm/task.h"
 
 namespace swarm::slots {
 
-inline constexpr const char* kHostnameLabel = "swarm.hostname";
 // By default, a hostname is this many characters of the ID of a task or of a Docker container.
 inline constexpr std::size_t kDefaultHostnameLength = 12;
 
-// Returns the inherited hostname, or "" if there is none. `task` holds the task's own annotations.
-inline std::string InheritedHostname(const pb::Annotations& task) {
-  const auto label = task.labels().find(kHostnameLabel);
-  return label == task.labels().end() ? "" : label->second;
-}
-
 // Returns the hostname that the slot's next task inherits, or "" if the slot has none yet.
 inline std::string HostnameToInherit(const Task& task) {
-  std::string inherited = task.extras ? InheritedHostname(task.extras->annotations) : "";
+  std::string inherited = conditions::NoteOf(task, conditions::SlotNote::kHostname);
   if (!inherited.empty() || task.status.state < pb::ASSIGNED || task.status.state == pb::REJECTED)
     return inherited;
   // Accept only a container ID in Docker's format. The ID comes from a worker, which must not be
@@ -36,13 +28,11 @@ inline std::string HostnameToInherit(const Task& task) {
   return (is_of_engine ? reported : task.id).substr(0, kDefaultHostnameLength);
 }
 
-// Stores `hostname` in the task's label. Does nothing if `hostname` is empty, or if the service
+// Notes `hostname` on the task. Does nothing if `hostname` is empty, or if the service
 // sets a hostname.
 inline void InheritHostname(const std::string& hostname, Task* task) {
   if (hostname.empty() || !task->spec->container().hostname().empty()) return;
-  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
-  (*extras->annotations.mutable_labels())[kHostnameLabel] = hostname;
-  task->extras = std::move(extras);
+  conditions::Set(conditions::SlotNote::kHostname, hostname, task);
 }
 
 }  // namespace swarm::slots

@@ -4,9 +4,9 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
-#include "reasons/reasons.h"
+#include "conditions/node_status.h"
+#include "conditions/task_notes.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 #include "swarm/task.h"
@@ -14,46 +14,30 @@
 
 namespace swarm::slots {
 
-// The label of a standby. Its value is the ID of the task that is kept.
-inline constexpr const char* kStandbyLabel = "swarm.standby-for";
-// A label of the cluster: how long a machine may be unreachable before its node is down.
-inline constexpr const char* kSilenceTimeoutLabel = "swarm.silence-timeout";
-// An engine label in the copy of a node that its agent gets. It lists, separated by spaces, the
-// addresses of the nodes whose tasks are no longer kept.
-inline constexpr const char* kGivenUpLabel = "swarm.network.given-up";
-
-// Returns zero if the label is not set.
+// Returns how long a machine may be unreachable before its node is down, or zero if the cluster
+// does not have option::kSilenceTimeout.
 Result<Duration> SilenceTimeoutOf(const pb::ClusterSpec& spec);
 
 inline bool IsInMassLoss(const pb::Node& node) {
-  return reasons::ReasonOfNode(node) == reasons::NodeReason::kMassLoss;
+  return conditions::ReasonOfNode(node) == conditions::NodeReason::kMassLoss;
 }
 inline bool KeepsTasks(const pb::Node& node) {
-  return IsInMassLoss(node) || reasons::ReasonOfNode(node) == reasons::NodeReason::kSilent;
+  const conditions::NodeReason reason = conditions::ReasonOfNode(node);
+  return reason == conditions::NodeReason::kMassLoss || reason == conditions::NodeReason::kSilent;
 }
 
-// Whether the task was created as a standby, and has not taken over its slot.
-inline bool WasStandby(const Task& task) {
-  return task.extras && task.extras->annotations.labels().contains(kStandbyLabel);
+// Returns the ID of the task that is kept, or "" if `standby` is no standby.
+inline const std::string& KeptTaskOf(const Task& standby) {
+  return conditions::NoteOf(standby, conditions::SlotNote::kStandbyFor);
 }
+// Whether the task was created as a standby, and has not taken over its slot.
+inline bool WasStandby(const Task& task) { return task.extras && !KeptTaskOf(task).empty(); }
 inline bool IsStandby(const Task& task) {
   return task.desired_state <= pb::RUNNING && WasStandby(task);
 }
 inline bool IsStandby(const pb::Task& task) {
-  return task.desired_state() <= pb::RUNNING && task.annotations().labels().contains(kStandbyLabel);
-}
-inline const std::string& KeptTaskOf(const Task& standby) {
-  return standby.extras->annotations.labels().at(kStandbyLabel);
-}
-
-// Whether the restart condition is `none`. Such a task gets no standby. A task without a restart
-// policy is always restarted.
-inline bool NeverRestarts(const pb::TaskSpec& spec) {
-  return spec.has_restart() && spec.restart().condition() == pb::RestartPolicy::NONE;
-}
-// Whether the restart policy may leave a slot without a task.
-inline bool LimitsRestarts(const pb::TaskSpec& spec) {
-  return NeverRestarts(spec) || spec.restart().max_attempts() > 0;
+  return task.desired_state() <= pb::RUNNING &&
+         !conditions::NoteOf(task.annotations(), conditions::SlotNote::kStandbyFor).empty();
 }
 
 }  // namespace swarm::slots

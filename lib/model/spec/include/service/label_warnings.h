@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "swarmd/v1/labels.pb.h"
@@ -10,10 +11,11 @@
 
 namespace swarm::services {
 
-inline constexpr char kListLabels[] = "/swarmd.v1.Labels/ListLabels";
-
-// The leader's response to kListLabels.
+// The leader's response to ListLabels.
 using LabelList = ::swarmd::v1::ListLabelsResponse;
+
+// Whether only swarmd and swarmctl write the label, on whatever object.
+bool IsWrittenLabel(std::string_view label);
 
 // Returns the labels that every leader lists, regardless of its plugins.
 LabelList LabelsWithoutPlugins();

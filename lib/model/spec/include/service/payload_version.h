@@ -17,11 +17,6 @@
 
 namespace swarm::services {
 
-// kVersionOfLabel holds the name that all versions of the object share. kDeployedLabel holds the
-// time at which this version was last deployed.
-inline constexpr const char* kVersionOfLabel = "swarm.version-of";
-inline constexpr const char* kDeployedLabel = "swarm.version-deployed";
-
 template <class Object>
 using SpecOf = std::decay_t<decltype(std::declval<Object>().spec())>;
 
@@ -29,7 +24,7 @@ using SpecOf = std::decay_t<decltype(std::declval<Object>().spec())>;
 // check guesses of the seed, so the seed must not be secret.
 std::string NameOfVersion(std::string_view name, std::string_view seed);
 
-// Returns the name that the stack gives the object. Anybody can write kVersionOfLabel, so the label
+// Returns the name that the stack gives the object. Anybody can write option::kVersionOf, so it
 // is trusted only if the object's own name has the form of a version of that name.
 const std::string& NameInStack(const docker::swarmkit::v1::Annotations& annotations);
 template <class Object>

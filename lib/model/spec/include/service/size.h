@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "model/service.h"
 #include "service/limits.h"
 #include "swarm/store.h"
 
@@ -21,7 +22,7 @@ inline std::uint64_t SizeOf(const Reader& reader, std::string_view service_id) {
   const auto service = reader.Get<pb::Service>(service_id);
   if (!service) return kOfRemoved;
   const pb::ServiceSpec& spec = service->spec();
-  if (spec.has_global() || spec.has_global_job()) return reader.Count(Table::kNode);
+  if (model::Of(spec).IsGlobal()) return reader.Count(Table::kNode);
   return std::min(kMaxTasks, std::max(WantedTasks(spec), WantedTasks(service->previous_spec())));
 }
 

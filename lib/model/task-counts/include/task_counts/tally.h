@@ -74,7 +74,7 @@ struct ServiceTasks {
   std::set<TaskPtr, NewestFirst> stopped;
   // Pending tasks for which the scheduler has said why it finds no node.
   std::set<TaskPtr, NewestFirst> unplaced;
-  // Tasks that are alive but not ready. See reasons::IsUnready.
+  // Tasks that are alive but not ready. See conditions::IsUnready.
   std::set<TaskPtr, NewestFirst> unready;
   std::uint64_t awaiting_port = 0;
 };

@@ -70,9 +70,6 @@ struct Verdict {
 Verdict Judge(std::shared_ptr<const pb::Service> service, const Tally& tally, const View& view,
               WallTime now);
 
-inline bool IsJob(const pb::ServiceSpec& spec) {
-  return spec.has_replicated_job() || spec.has_global_job();
-}
 // Whether the task has failed or was rejected, or has exited with 0 although it was meant to keep
 // running.
 bool HasFailed(const Task& task);

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "model/lifecycle.h"
 #include "privileges/docker_socket.h"
 #include "supervisor/control_groups.h"
 #include "supervisor/plan.h"
@@ -50,11 +51,11 @@ struct NodeRules {
 // What the controller needs while the task runs: how to stop it, and how to report its status.
 struct TaskRunSettings {
   int stop_signal = 15;
-  Duration grace = std::chrono::seconds(10);
+  Duration grace = model::kDefaultGrace;
   bool health = false;
-  bool may_complete = false;  // see jobs::MayComplete
+  bool may_complete = false;  // see option::kMayComplete
   bool may_start_unhealthy = false;
-  bool one_off = false;  // see jobs::IsOneOff
+  bool one_off = false;  // see model::Workload::IsOneOff
   bool terminal = false;
   std::int64_t memory_limit = 0;
   std::vector<pb::PortConfig> ports;
@@ -83,6 +84,8 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out);
 
 // Returns the task's own variables and those of its generic resources, as NAME=value.
 std::vector<std::string> VariablesOf(const pb::Task& task);
+// Whether it asks for an SELinux label, which only a Docker Engine can assign.
+bool HasSelinuxLabel(const pb::ContainerSpec& container);
 // Parses a text such as "SIGTERM", "TERM" or "15".
 Result<int> ParseSignal(std::string_view text);
 // Returns the bit mask for names such as "NET_ADMIN", "CAP_NET_ADMIN" or "ALL".

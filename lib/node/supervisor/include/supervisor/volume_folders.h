@@ -27,9 +27,9 @@ class VolumeFolders final : public volumes::DiskVolumes {
   Status Mount(const NodeVolume& wanted, Plan* plan);
   // Records a volume's options and labels from a mount, also for a task of an earlier release.
   void Adopt(const NodeVolume& mounted);
-  // Gives the anonymous volumes in the task's folder to its slot: see volumes::kAdoptSlotVolumes.
-  // `mounts` is in the order of the task's plan, which numbers those volumes. After a failure, the
-  // next two functions try again.
+  // Gives the anonymous volumes in the task's folder to its slot: see
+  // conditions::SlotVolumes::kAdopt. `mounts` is in the order of the task's plan, which numbers
+  // those volumes. After a failure, the next two functions try again.
   Status AdoptAnonymousVolumes(const pb::Task& task, const std::vector<pb::Mount>& mounts);
   // Must succeed before the task's folder is deleted.
   Status FinishAdoptions(const std::string& task_id);

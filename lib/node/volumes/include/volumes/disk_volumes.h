@@ -85,7 +85,7 @@ class DiskVolumes {
   void Import(const NodeVolume& volume, StreamOpened opened);
   void ImportAt(const ImportPlace& place, const NodeVolume& volume, StreamOpened opened);
   void Operate(FileOperation operation, StreamOpened opened);
-  void ChangeFolders(std::vector<std::string> changes, Done done);
+  void ChangeFolders(std::vector<helper::FolderChange> changes, Done done);
   void ApplyFolderRecords(const std::string& records, bool are_new);
 
   const std::shared_ptr<Loop> loop_;

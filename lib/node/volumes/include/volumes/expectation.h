@@ -8,30 +8,31 @@
 // Threading: [any]; pure functions.
 #pragma once
 
+#include <optional>
 #include <string>
 
+#include "conditions/reboot.h"
+#include "conditions/task_notes.h"
 #include "volumes/store.h"
 
 namespace swarm::volumes {
 
-// Returns "IDENTITY", or "IDENTITY@BOOT_ID" if the expectation holds only until the next boot. The
-// result is empty if the volume was not probed; the volume then only has to exist. For a mount of a
-// single file, any file at that path satisfies the expectation.
-inline std::string ExpectationOf(const NodeVolume& volume) {
+// The identity is empty if the volume was not probed; the volume then only has to exist. For a
+// mount of a single file, any file at that path satisfies the expectation.
+inline conditions::Expectation ExpectationOf(const NodeVolume& volume) {
   const FolderProbe& probe = volume.probe();
-  if (probe.state() == FolderProbe::NO_FOLDER) return "file";
+  if (probe.state() == FolderProbe::NO_FOLDER) return {"file"};
   const bool ends =
       volume.kind() == NodeVolume::FOLDER && probe.temporary() && !probe.identity().empty();
-  return ends ? probe.identity() + "@" + probe.boot_id() : probe.identity();
+  return {probe.identity(), ends ? std::optional(probe.boot_id()) : std::nullopt};
 }
 
-inline bool IsLoss(const std::string& expectation, const FolderProbe& found) {
-  const std::size_t at = expectation.find('@');
-  if (at != std::string::npos && expectation.substr(at + 1) != found.boot_id()) return false;
-  if (expectation.empty()) return false;
+inline bool IsLoss(const conditions::Expectation& expected, const FolderProbe& found) {
+  if (expected.boot && conditions::HasRebooted(*expected.boot, found.boot_id())) return false;
+  if (expected.identity.empty()) return false;
   if (found.state() != FolderProbe::FOLDER) return found.state() == FolderProbe::MISSING;
   // A network share's identity may differ between nodes, and between mounts.
-  return !found.has_files() && !found.shared() && found.identity() != expectation.substr(0, at);
+  return !found.has_files() && !found.shared() && found.identity() != expected.identity;
 }
 
 // Whether two nodes see the same files at one path. `a` may be the older probe.

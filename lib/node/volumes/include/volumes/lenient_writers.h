@@ -1,5 +1,5 @@
-// A *lenient writer* is a service whose tasks wrote their data without kStrictWriterLabel: under a
-// Docker Engine, or before that label existed. It may go on sharing a database with other lenient
+// A *lenient writer* is a service whose tasks wrote their data without being strict: under a
+// Docker Engine, or before that mark existed. It may go on sharing a database with other lenient
 // writers, but gains no new partner. A record in the store says so, because a deployment or a
 // rollback would drop a label of the service.
 // Threading: [any]; pure functions.

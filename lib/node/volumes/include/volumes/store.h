@@ -7,23 +7,12 @@
 
 #include "swarm/task_access.h"
 #include "swarmd/v1/node_volumes.pb.h"
+#include "volumes/file_operation.h"
 
 namespace swarm::volumes {
 
 using ::swarmd::v1::FolderProbe;
 using ::swarmd::v1::NodeVolume;
-
-// An operation of the program swarm-volume. OpenFileOperation inserts the store's folder for
-// temporary files as the first argument.
-struct FileOperation {
-  std::string name;
-  std::vector<std::string> arguments{};
-  bool takes_input = false;
-  // [any] Is called when swarm-volume has prepared its files, and waits for an answer before it
-  // goes on. See kStaged in helper_protocol.h.
-  Function<void(Function<void(Result<std::string>)> answer)> on_staged = nullptr;
-  std::string whole_input{};  // the input, if `takes_input` is false
-};
 
 // NodeVolumeRequest in node_volumes.proto says what each action promises. Threading: [any].
 class SWARM_EXPORT VolumeStore {

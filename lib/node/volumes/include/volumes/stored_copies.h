@@ -23,15 +23,12 @@ inline std::vector<::swarmd::v1::LocalVolume> StoredCopies(const Reader& store,
                                                            const char* index = kCopyNameIndex) {
   std::vector<::swarmd::v1::LocalVolume> copies;
   // The table has this index, so the search does not fail.
-  (void)store.FindMessages(
-      Table::kResource, By::Custom(index, name), [&](const MessagePtr& message) {
-        const auto& resource = static_cast<const pb::Resource&>(*message);
-        ::swarmd::v1::LocalVolume copy;
-        if (resource.kind() == kCopyKind && copy.ParseFromString(resource.payload().value())) {
-          copies.push_back(std::move(copy));
-        }
-        return true;
-      });
+  (void)store.ForEach<pb::Resource>(By::Custom(index, name), [&](const pb::Resource& resource) {
+    ::swarmd::v1::LocalVolume copy;
+    if (resource.kind() == kCopyKind && copy.ParseFromString(resource.payload().value())) {
+      copies.push_back(std::move(copy));
+    }
+  });
   return copies;
 }
 

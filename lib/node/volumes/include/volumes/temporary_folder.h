@@ -8,11 +8,13 @@
 
 #include <cstdlib>
 #include <string>
+#include <string_view>
 
 #include "base/fd.h"
-#include "volumes/helper_protocol.h"
 
 namespace swarm::volumes {
+
+inline constexpr std::string_view kTemporaryPrefix = ".swarm-tmp-";
 
 // Opens and locks a folder. On failure, the result is empty and errno is set.
 inline base::Fd LockFolder(const std::string& path, int flags = 0) {

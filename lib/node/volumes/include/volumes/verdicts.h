@@ -3,7 +3,7 @@
 // Threading: [any]; pure functions.
 #pragma once
 
-#include "jobs/one_off.h"
+#include "model/service.h"
 #include "swarmd/v1/local_volumes.pb.h"
 #include "task_counts/verdict.h"
 
@@ -15,7 +15,7 @@ inline void AddNotice(const swarmd::v1::VolumeNotice& notice, task_counts::Verdi
   using task_counts::State;
   const bool waits = notice.kind() == swarmd::v1::VolumeNotice::WAITING;
   if (!waits && notice.kind() != swarmd::v1::VolumeNotice::LEFT_BEHIND) return;
-  if (verdict->service && jobs::IsOneOff(verdict->service->spec())) return;
+  if (verdict->service && model::Of(*verdict->service).IsOneOff()) return;
   const State state = waits ? State::kFailing : State::kDegraded;
   if (state >= verdict->state) return;
   verdict->state = state;

@@ -44,7 +44,7 @@ struct Writer {
   std::string database_folder;
   bool exclusive = false;
   bool shares = false;
-  bool strict = false;  // see kStrictWriterLabel
+  bool strict = false;  // see conditions::IsStrictWriter
 };
 
 // How likely it is that a database server uses the files in a volume or folder. If there are

@@ -15,7 +15,6 @@
 namespace swarm::admission {
 
 inline constexpr char kServerKind[] = "swarm-admission";
-inline constexpr char kListServers[] = "/swarmd.v1.AdmissionServers/ListAdmissionServers";
 inline constexpr Duration kDefaultTimeout = std::chrono::seconds(5);
 inline constexpr Duration kShortestTimeout = std::chrono::milliseconds(100);
 inline constexpr Duration kLongestTimeout = std::chrono::seconds(30);

@@ -13,11 +13,6 @@
 
 namespace swarm::privileges {
 
-// An executor publishes its setting `allow` in this engine label, as patterns such as
-// "device:/dev/ttyUSB*", separated by commas. The agent appends a dot and the executor's name to
-// the key.
-inline constexpr const char* kAllowedByLabel = "swarm.allow.by";
-
 // Returns the permissions that a node must allow for these labels.
 std::vector<Asked> AskedOfNode(const Labelled& labelled);
 // Returns advice on how to change a node's setting `allow` so that it includes these permissions.
@@ -34,8 +29,7 @@ class Allowance {
   // Returns PermissionDenied with the missing permission, or InvalidArgument with a malformed
   // label.
   Status Check(const pb::Task& task) const;
-  // Adds the engine labels by which services find nodes that allow what they need:
-  // "swarm.allow.gpus" and so on, and kAllowedByLabel.
+  // Reports the abilities by which services find nodes that allow what they need, and the patterns.
   void Describe(pb::NodeDescription* out) const;
 
  private:

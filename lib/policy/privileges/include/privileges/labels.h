@@ -6,14 +6,11 @@
 //   swarm.gpus=all                                            or "2", or "device=0,GPU-3faa8c"
 //   swarm.publish-address=127.0.0.1                           for ports in host mode
 //   swarm.docker-socket=viewer                                for a mount of Docker's socket
-//
-// A service label overrides a container label.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "swarm/status.h"
@@ -22,12 +19,6 @@
 namespace swarm::privileges {
 
 namespace pb = ::docker::swarmkit::v1;
-
-inline constexpr std::string_view kPrivilegedLabel = "swarm.privileged";
-inline constexpr std::string_view kDevicesLabel = "swarm.devices";
-inline constexpr std::string_view kGpusLabel = "swarm.gpus";
-inline constexpr std::string_view kPublishAddressLabel = "swarm.publish-address";
-inline constexpr std::string_view kDockerSocketLabel = "swarm.docker-socket";
 
 struct Device {
   std::string on_host;
@@ -51,11 +42,6 @@ struct Labelled {
   // A mount of Docker's socket has a viewer's rights only.
   bool viewer_socket = false;
 };
-
-// Whether a bind mount of this path is meant to get Docker's API.
-inline bool IsDockerSocket(std::string_view path) {
-  return path == "/var/run/docker.sock" || path == "/run/docker.sock";
-}
 
 // These return InvalidArgument with the name and syntax of a malformed label. They also refuse a
 // publish address with a port in ingress mode, which cannot be bound to an address.

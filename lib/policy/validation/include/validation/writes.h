@@ -15,9 +15,6 @@ using Refusal = ::swarmd::v1::WriteRefusal;
 using Request = ::swarmd::v1::ValidationRequest;
 using Response = ::swarmd::v1::ValidationResponse;
 
-inline constexpr char kValidateDeployment[] = "/swarmd.v1.Deployments/ValidateDeployment";
-inline constexpr char kCheckRights[] = "/swarmd.v1.Deployments/CheckRights";
-
 // The prefix of the IDs of objects that the deployment would create. No stored object has such an
 // ID.
 inline constexpr std::string_view kPlannedIdPrefix = "new ";

@@ -8,11 +8,6 @@ namespace swarm::csi {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// A key in a volume's publish context. Its value is the node id with which the plugin attached the
-// volume, since the node may be gone when the volume is detached. The key is for swarmd only, not
-// for the plugin.
-inline constexpr const char* kNodeIdKey = "swarm.csi-node-id";
-
 wire::VolumeCapability CapabilityOf(const pb::VolumeAccessMode& mode);
 wire::CreateVolumeRequest CreationOf(const pb::VolumeSpec& spec);
 pb::VolumeInfo InfoOf(const wire::Volume& volume);
