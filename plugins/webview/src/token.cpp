@@ -38,10 +38,11 @@ Result<std::string> ReadToken(InstanceContext& context) {
   }
   if (!text.ok()) return text.status().WithContext("token_file");
   std::string token(base::Trim(base::TextOfFile(*text)));
-  if (token.contains('\0'))
+  if (!own && token.contains('\0'))
     return Status(Code::kInvalidArgument,
                   "token_file: " + path + " has zero bytes; save it as UTF-8");
-  if (token.size() < kShortestToken) {
+  // A power cut can leave a file of zeros, which anybody could guess.
+  if (token.size() < kShortestToken || token.contains('\0')) {
     return Status(Code::kInvalidArgument,
                   "token_file: " + path + " must contain at least " +
                       std::to_string(kShortestToken) +

@@ -57,10 +57,15 @@ Result<BackupCoverage> GetBackupCoverage(Invocation& run) {
                          swarmd::v1::GetCoverageRequest());
 }
 
-Status FollowBackupCall(Invocation& run, const char* path, Payload request,
-                        const std::function<Status(const BackupProgress&)>& each) {
-  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(path, std::move(request)));
+Status FollowBackupReports(Invocation& run, Answers answers,
+                           const std::function<Status(const BackupProgress&)>& each,
+                           bool interruptible) {
   for (BackupDisplay display(run);;) {
+    if (interruptible && !run.environment.pause(Duration::zero())) {
+      display.Erase();
+      return {Code::kCancelled, "interrupted"};
+    }
+    if (!answers.Wait(std::chrono::milliseconds(100))) continue;
     const Answers::Message message = answers.Next();
     const std::optional<Payload> payload = message.ok() ? *message : std::nullopt;
     if (!payload) {

@@ -33,15 +33,18 @@ class BackupDisplay {
 
 // Returns the data of `backup ls`: what is backed up, when it was last saved, and what is left out.
 Result<BackupCoverage> GetBackupCoverage(Invocation& run);
-// Calls a method of BackupRepository, and prints its reports. If `each` is given, it gets every
-// response, and only `each` writes to standard output.
-Status FollowBackupCall(Invocation& run, const char* path, Payload request,
-                        const std::function<Status(const BackupProgress&)>& each);
+// Prints the reports of a call. If `each` is given, it gets every response, and only `each` writes
+// to standard output. If `interruptible`, Ctrl-C ends the wait with Cancelled.
+Status FollowBackupReports(Invocation& run, Answers answers,
+                           const std::function<Status(const BackupProgress&)>& each,
+                           bool interruptible = false);
+// Calls a method of BackupRepository, and follows its reports.
 template <class Request>
 Status FollowBackupCall(Invocation& run, ServerStreamMethod<Request, BackupProgress> method,
                         std::type_identity_t<Request> request,
                         const std::function<Status(const BackupProgress&)>& each = nullptr) {
-  return FollowBackupCall(run, method.path, Payload::Of(std::move(request)), each);
+  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(method, std::move(request)));
+  return FollowBackupReports(run, std::move(answers), each);
 }
 using BackupMethod = ServerStreamMethod<swarmd::v1::BackupRequest, BackupProgress>;
 

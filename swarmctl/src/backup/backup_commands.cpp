@@ -181,11 +181,12 @@ Status RestoreFromBackup(Invocation& run) {
                                     : "name a volume, or a stack with --stack");
   SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
   request.set_new_name(run.flags.String("as"));
+  const auto method = with_services ? swarmd::v1::BackupRepository::kRestoreStack
+                                    : swarmd::v1::BackupRepository::kRestoreFromBackup;
+  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(method, std::move(request)));
+  // The restore goes on without this command, so Ctrl-C must not end the command in silence.
   const Status status =
-      FollowBackupCall(run,
-                       with_services ? swarmd::v1::BackupRepository::kRestoreStack
-                                     : swarmd::v1::BackupRepository::kRestoreFromBackup,
-                       std::move(request));
+      FollowBackupReports(run, std::move(answers), nullptr, /*interruptible=*/true);
   if (status.code() == Code::kCancelled)
     run.Warn(
         "the restore may still be running; `swarmctl backup ls` shows it, and `swarmctl backup "
@@ -233,7 +234,7 @@ Status ExportFromBackup(Invocation& run) {
   ArchiveOutput output;
   SWARM_RETURN_IF_ERROR(output.Open(run.arguments.back()));
   SWARM_RETURN_IF_ERROR(FollowBackupCall(
-      run, "ExportBackup", Payload::Of(std::move(request)),
+      run, swarmd::v1::BackupRepository::kExportBackup, std::move(request),
       [&output](const BackupProgress& progress) { return output.Write(progress.data()); }));
   return output.Commit();
 }

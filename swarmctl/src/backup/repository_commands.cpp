@@ -153,7 +153,7 @@ Status WriteBackupKey(Invocation& run) {
   ArchiveOutput file;
   SWARM_RETURN_IF_ERROR(file.Open(path));
   SWARM_RETURN_IF_ERROR(FollowBackupCall(
-      run, "GetBackupKey", Payload::Of(swarmd::v1::BackupRequest()),
+      run, swarmd::v1::BackupRepository::kGetBackupKey, {},
       [&file](const BackupProgress& progress) { return file.Write(progress.data()); }));
   SWARM_RETURN_IF_ERROR(file.Write("\n"));
   SWARM_RETURN_IF_ERROR(file.Commit());

@@ -5,6 +5,7 @@
 
 #include <cerrno>
 #include <optional>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -32,11 +33,24 @@ class Unpacker {
       return bytes.ok() ? std::optional(*bytes) : std::nullopt;
     });
     while (archive_entry* entry = tar_->Next()) SWARM_RETURN_IF_ERROR(Unpack(entry));
-    return tar_->failed() ? ArchiveError() : Status::Ok();
+    if (tar_->failed()) return ArchiveError();
+    for (const Folder& folder : created_ | std::views::reverse) {
+      SWARM_ASSIGN_OR_RETURN(const base::Fd parent, OpenParent(folder.names));
+      const char* name = folder.names.back().c_str();
+      const timespec times[] = {{0, UTIME_OMIT}, {folder.modified, 0}};
+      utimensat(parent.get(), name, times, AT_SYMLINK_NOFOLLOW);
+      fchmodat(parent.get(), name, folder.mode, AT_SYMLINK_NOFOLLOW);
+    }
+    return Status::Ok();
   }
 
  private:
   using Names = std::vector<std::string>;
+  struct Folder {
+    Names names;
+    mode_t mode;
+    time_t modified;
+  };
 
   Status ArchiveError() const {
     if (!read_error_.ok()) return read_error_;
@@ -83,7 +97,7 @@ class Unpacker {
       return Status::Ok();
     }
     SWARM_ASSIGN_OR_RETURN(const base::Fd parent, OpenParent(names));
-    if (type == S_IFDIR) return MakeFolder(parent.get(), names, archive_entry_perm(entry));
+    if (type == S_IFDIR) return MakeFolder(parent.get(), names, entry);
     // A file is renamed into place only when it is complete, so it is never written through a link.
     Status status = MakeTemporary(parent.get(), names, entry);
     if (status.ok() &&
@@ -94,11 +108,14 @@ class Unpacker {
     return status;
   }
 
-  // Always gives the owner full permissions, because the folder's files are yet to be written.
-  Status MakeFolder(int parent, const Names& names, mode_t mode) const {
+  // A new folder gets its time and its final mode at the end, because its files are yet to be
+  // written.
+  Status MakeFolder(int parent, const Names& names, archive_entry* entry) {
+    const mode_t mode = archive_entry_perm(entry) & ACCESSPERMS;
     const char* name = names.back().c_str();
     if (mkdirat(parent, name, S_IRWXU) == 0) {
-      fchmodat(parent, name, (mode & ACCESSPERMS) | S_IRWXU, 0);
+      fchmodat(parent, name, mode | S_IRWXU, 0);
+      created_.push_back({names, mode, archive_entry_mtime(entry)});
       return Status::Ok();
     }
     if (errno != EEXIST) return SystemError("cannot create " + DisplayPath(names));
@@ -153,6 +170,7 @@ class Unpacker {
   base::Fd root_;
   std::optional<std::string> top_;  // the first path component, which all entries share
   Status read_error_;
+  std::vector<Folder> created_;
   std::optional<tar::Reader> tar_;
 };
 

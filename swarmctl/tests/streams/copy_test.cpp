@@ -88,6 +88,11 @@ TEST_F(TarFilesTest, AFolderComesBackAsItWasPacked) {
   fs::permissions(outside + odd, fs::perms(04751));
   fs::create_symlink("/nowhere", outside + "/link");
   ASSERT_EQ(mkfifo((outside + "/pipe").c_str(), 0600), 0);
+  const auto long_ago = std::chrono::floor<std::chrono::seconds>(fs::last_write_time(outside)) -
+                        std::chrono::years(1);
+  fs::create_directory(outside + "/locked");
+  fs::last_write_time(outside + "/sub", long_ago);
+  fs::permissions(outside + "/locked", fs::perms(0555));
   std::string tar;
   const auto write = [&](std::string_view block) { return !tar.append(block).empty(); };
   ASSERT_EQ(
@@ -96,6 +101,8 @@ TEST_F(TarFilesTest, AFolderComesBackAsItWasPacked) {
   ASSERT_EQ(Unpack(tar), Status());
   EXPECT_EQ(ReadText(into + "/copy" + odd), ReadText(outside + odd));
   EXPECT_EQ(fs::status(into + "/copy" + odd).permissions(), fs::perms(0751));
+  EXPECT_EQ(fs::status(into + "/copy/locked").permissions(), fs::perms(0555));
+  EXPECT_TRUE(fs::last_write_time(into + "/copy/sub") == long_ago);
   EXPECT_EQ(fs::read_symlink(into + "/copy/link"), "/nowhere");
   EXPECT_THAT(skipped, testing::ElementsAre(outside + "/pipe"));
 }

@@ -29,6 +29,8 @@ class DayTest(BackupRig):
         a, b = (subprocess.check_output(self.restic("dump", "--tag", tag, "latest", "/data/log"))
                 for tag in ('name: "shop_a"', 'name: "shop_b"'))
         self.assertIn(len(a) - len(b), (0, 1))
+        self.assertEqual(self.ctl("backup", "export", "shop_a", "-", "--path", "/row"), "first\n")
+        self.assertRegex(self.ctl("backup", "key", "-"), r"^\S{20,}\n$")
 
     def export_and_move(self):
         self.inside("echo second > /a/row")
