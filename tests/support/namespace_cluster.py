@@ -90,7 +90,7 @@ class NamespaceCluster(unittest.TestCase):
     def kill_node(self, number):
         self.nodes[number].kill()
         self.nodes[number].wait()
-        Path(f"/run/n{number}.sock").unlink()
+        Path(f"/run/n{number}.sock").unlink(missing_ok=True)
 
     def cut_power(self, number):
         self.kill_node(number)

@@ -25,7 +25,8 @@ void HealthPause::BeforePause(Duration longest) {
 
 void HealthPause::AfterPause() {
   // The pause may have begun before the task was restarted and got this step.
-  if (pauses_ > 0 && --pauses_ == 0) *end_ = std::min(end_->load(), clock_.SteadyNow());
+  if (pauses_ == 0) return;
+  if (--pauses_ == 0) *end_ = std::min(end_->load(), clock_.SteadyNow());
 }
 
 }  // namespace swarm::agent

@@ -2,6 +2,7 @@
 
 #include "kit/caller.h"
 #include "model/service.h"
+#include "specs.h"
 
 namespace swarm::releases {
 

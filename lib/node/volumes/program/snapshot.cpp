@@ -85,6 +85,7 @@ class Snapshot {
   Outcome CopyWhilePaused(const std::vector<helper::Writer>& writers, milliseconds max_pause) {
     if (writers.empty()) return RunInChild([this] { Copy(Pass::kLast); });
     std::vector<std::string> names;
+    names.reserve(writers.size());
     for (const helper::Writer& writer : writers) names.push_back(writer.name);
     const std::vector<std::string> groups = FindControlGroups(names);
     const std::string found = base::Join(groups, " ");

@@ -267,10 +267,10 @@ void AsyncScope::Spawn(Async<T> work, AsyncDone<T> done) {
 
 // SWARM_RETURN_IF_ERROR and SWARM_ASSIGN_OR_RETURN for coroutines. `expression` may have a
 // co_await.
-#define SWARM_CO_RETURN_IF_ERROR(expression)            \
-  do {                                                  \
-    const ::swarm::Status swarm_status_ = (expression); \
-    if (!swarm_status_.ok()) co_return swarm_status_;   \
+#define SWARM_CO_RETURN_IF_ERROR(expression)          \
+  do {                                                \
+    ::swarm::Status swarm_status_ = (expression);     \
+    if (!swarm_status_.ok()) co_return swarm_status_; \
   } while (false)
 
 // NOLINTBEGIN(bugprone-macro-parentheses): a declaration cannot stand in parentheses.

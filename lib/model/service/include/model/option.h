@@ -52,7 +52,7 @@ struct Declaration {
   bool replaces_tasks = false;
   bool inherited = false;  // by the job that `swarmctl run` copies from the service
 
-  // For an enumeration: the word of each enumerator, in order and separated by spaces.
+  // For an enumeration: the word of each enumerator after kUnset, separated by spaces.
   std::string_view choices = {};
   std::uint64_t least = 0;  // for a count
   std::uint64_t most = 0;   // for a count, or for a time in seconds

@@ -12,15 +12,16 @@ namespace swarm::option {
 
 inline constexpr std::string_view kPrefix = "swarm.";
 
-// Enumerators begin at 1, so that an option without a value or a default equals none of them.
+// Each enumeration begins with kUnset, for an option with neither a value nor a default.
 enum class DataPolicy : std::uint8_t {
-  kExclusive = 1,  // no other task may write to the data
-  kShared,         // a second writer is intended
-  kDisposable,     // the service is not tied to its data, and may start without it
+  kUnset,
+  kExclusive,   // no other task may write to the data
+  kShared,      // a second writer is intended
+  kDisposable,  // the service is not tied to its data, and may start without it
 };
-enum class Overlap : std::uint8_t { kSkip = 1, kQueue, kReplace };
-enum class Missed : std::uint8_t { kSkip = 1, kOnce };
-enum class Drain : std::uint8_t { kForce = 1 };
+enum class Overlap : std::uint8_t { kUnset, kSkip, kQueue, kReplace };
+enum class Missed : std::uint8_t { kUnset, kSkip, kOnce };
+enum class Drain : std::uint8_t { kUnset, kForce };
 
 #define SWARM_OPTION(name, T, ...) extern const Option<T> name;
 #include "model/option_list.inc"

@@ -54,8 +54,10 @@ bool Decode(std::string_view* in, Value* value) {
     return std::apply([&](auto&... field) { return (Decode(in, &field) && ...); }, value->Fields());
   } else if constexpr (requires { value->index(); }) {
     std::size_t index = 0;
-    return Decode(in, &index) && [&]<class... Held>(std::variant<Held...>* variant) {
-      return ((index-- == 0 && Decode(in, &variant->template emplace<Held>())) || ...);
+    if (!Decode(in, &index)) return false;
+    const auto is_next = [&index] { return index-- == 0; };
+    return [&]<class... Held>(std::variant<Held...>* variant) {
+      return ((is_next() && Decode(in, &variant->template emplace<Held>())) || ...);
     }(value);
   } else {
     std::size_t size = 0;
