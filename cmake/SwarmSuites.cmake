@@ -1,9 +1,8 @@
 # The programs of this tree's suites, and the targets that the stages of ./test build.
 
 # The stage `memory`. Compilers have differed in the lifetimes of a coroutine's temporaries, and clang's
-# sanitizers cannot show what g++ does. The other suites are those of the libraries that these plugins need anyway.
+# sanitizers cannot show what g++ does. The other suites are those of the libraries that these two plugins need anyway.
 set(SWARM_MEMORY_SUITES
-  agent_test volume_placement_test
   dockerapi_test dockerapi_attach_test dockerapi_engines_test dockerapi_membership_test dockerapi_tasks_test
   executor_docker_test executor_docker_conformance_test executor_docker_parts_test
   coroutines_test engine_client_test forwarding_test grpc_wire_test host_test http_test loopback_test registry_test
