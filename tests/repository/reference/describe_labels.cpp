@@ -14,9 +14,9 @@ nlohmann::json Describe(const option::Declaration& one) {
                                                                {option::kNode, "node"},
                                                                {option::kCluster, "cluster"},
                                                                {option::kPayload, "secret"}};
-  nlohmann::json out = {{"key", one.key},         {"written", one.written},
-                        {"plugin", one.plugin},   {"choices", one.choices},
-                        {"example", one.example}, {"default", one.by_default},
+  nlohmann::json out = {{"key", one.key},          {"written", one.written},
+                        {"plugin", one.plugin},    {"choices", one.choices},
+                        {"example", one.example},  {"default", one.by_default},
                         {"sentence", one.sentence}};
   for (const auto& [bit, name] : kPlaces) {
     if ((one.places & bit) != 0) out["on"].push_back(name);

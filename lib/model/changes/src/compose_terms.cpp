@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "list_elements.h"
 #include "kit/caller.h"
+#include "list_elements.h"
 #include "model/options.h"
 
 namespace swarm::changes {
@@ -167,8 +167,7 @@ std::string ValueLine(const std::string& key, const std::string& before, const s
   return key + ": " + Transition(before, after);
 }
 
-std::string DerivedLabelLine(const option::Derived& label,
-                             const fields::Difference& difference) {
+std::string DerivedLabelLine(const option::Derived& label, const fields::Difference& difference) {
   const std::string key(label.compose_key);
   const bool is_set = !difference.after.empty() && difference.after != "false";
   const std::string sentence(is_set ? label.when_set : label.when_removed);

@@ -15,7 +15,8 @@ namespace {
 // is taken by mesh/ports.h.
 constexpr int kProtectionField = 1001;
 
-std::vector<std::string> ItemsOf(const pb::ServiceSpec& spec, const option::Option<std::string_view>& list) {
+std::vector<std::string> ItemsOf(const pb::ServiceSpec& spec,
+                                 const option::Option<std::string_view>& list) {
   return base::SplitNonEmpty(model::Of(spec).Value(list), ", \t\r\n");
 }
 
@@ -67,7 +68,8 @@ Protection Protection::FromText(const std::string& text) {
 }
 
 Protection ProtectionOf(const pb::ServiceSpec& spec) {
-  Protection out{!ItemsOf(spec, option::kDomainPassword).empty(), !ItemsOf(spec, option::kDomainAllow).empty(),
+  Protection out{!ItemsOf(spec, option::kDomainPassword).empty(),
+                 !ItemsOf(spec, option::kDomainAllow).empty(),
                  ItemsOf(spec, option::kDomainProtect)};
   for (std::string& path : out.paths) {
     if (path.ends_with('/')) path.pop_back();

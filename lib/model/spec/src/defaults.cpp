@@ -20,7 +20,8 @@ void FillContainer(pb::ContainerSpec* spec) {
 void FillRestart(pb::TaskSpec* spec) {
   if (!spec->has_restart()) spec->mutable_restart()->set_condition(pb::RestartPolicy::ANY);
   auto* restart = spec->mutable_restart();
-  if (!restart->has_delay()) restart->mutable_delay()->set_seconds(model::kDefaultRestartDelay.count());
+  if (!restart->has_delay())
+    restart->mutable_delay()->set_seconds(model::kDefaultRestartDelay.count());
 }
 
 void FillUpdate(bool present, pb::UpdateConfig* config) {

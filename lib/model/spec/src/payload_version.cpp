@@ -37,8 +37,8 @@ const std::string& NameInStack(const pb::Annotations& annotations) {
   const std::string* shared = option::kVersionOf.TextIn(annotations.labels());
   if (shared == nullptr || shared->empty()) return name;
   // Reject a suffix with an underscore, which could be the separator after another stack's name.
-  const bool is_version = name.starts_with(*shared + "-") &&
-                          name.find('_', shared->size()) == std::string::npos;
+  const bool is_version =
+      name.starts_with(*shared + "-") && name.find('_', shared->size()) == std::string::npos;
   return is_version ? *shared : name;
 }
 
