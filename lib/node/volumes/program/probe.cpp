@@ -171,7 +171,7 @@ bool IsDatabaseFolder(const fs::path& folder) {
   return std::ranges::any_of(kDatabaseFiles, [&folder](auto name) { return Has(folder, name); });
 }
 
-void ProbeFolders(std::span<const std::string> paths, std::string (&text_of)(const Finding&)) {
+void ProbeFolders(std::span<const std::string> paths, std::string (*text_of)(const Finding&)) {
   std::string boot_id;
   std::ifstream("/proc/sys/kernel/random/boot_id") >> boot_id;
   std::map<std::string, std::string> types;

@@ -88,7 +88,7 @@ struct Performer {
   void operator()(const helper::Measure& measure) const { MeasureFolders(measure.paths); }
   void operator()(const helper::Probe& probe) const {
     ProbeFolders(probe.paths,
-                 serves_previous_daemon ? previous_daemon::LineOf : Encoded<helper::Finding>);
+                 serves_previous_daemon ? &previous_daemon::LineOf : &Encoded<helper::Finding>);
   }
   void operator()(const helper::Export& source) const { Export(FilesOf(source)); }
   void operator()(const helper::Read& source) const { ReadIndexed(source.folder, WorkOf(source)); }
