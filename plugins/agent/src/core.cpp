@@ -6,6 +6,7 @@
 
 #include "conditions/node_report.h"
 #include "conditions/node_status.h"
+#include "model/service.h"
 #include "plugin_list/plugin_list.h"
 #include "proc_files.h"
 #include "swarm/fingerprint.h"
@@ -225,6 +226,7 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
   if (description->has_engine()) {
     using conditions::NodeFact;
     conditions::Set(NodeFact::kExecutors, NamesOf(p.executors), description);
+    conditions::Set(NodeFact::kFeatures, model::KnownFeatures(), description);
     conditions::Set(NodeFact::kRelease, kSdkVersion, description);
     if (parts_.plugins != nullptr) {
       conditions::Set(NodeFact::kPlugins, plugin_list::LabelOf(*parts_.plugins, kSdkVersion),

@@ -46,8 +46,8 @@ struct ServiceOnNode {
   }
 };
 
-Obstacle Lacking(const char* key, const std::string& what, bool certain = true) {
-  return {key, "missing: " + what, certain};
+Obstacle Lacking(std::string key, const std::string& what, bool certain = true) {
+  return {std::move(key), "missing: " + what, certain};
 }
 
 Obstacle UnsupportedByOci(const char* key, const std::string& what) {
@@ -84,6 +84,8 @@ Finding TryExecutor(const ServiceOnNode& candidate) {
   const Lack lack = candidate.executor.LackOn(candidate.node);
   if (lack == Lack::kNone || lack == Lack::kPermission) return {};
   const std::string advice = candidate.executor.Advice(lack);
+  const model::Feature* ignored = candidate.executor.IgnoredOn(candidate.node);
+  if (ignored != nullptr && lack == Lack::kExecutor) return Lacking(ignored->ComposeKey(), advice);
   return Lacking(candidate.executor.name().empty() ? "image" : "deploy.labels", advice);
 }
 

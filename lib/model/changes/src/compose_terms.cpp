@@ -290,8 +290,11 @@ class Description {
     if (label == access::kStackLabel || label == "com.docker.stack.image") return;
     if (const option::Declaration* own = option::Find(label)) {
       if (own->written || own->derived.hidden) return;
-      if (!own->derived.compose_key.empty())
-        return lines_.push_back(DerivedLabelLine(own->derived, difference));
+      option::Derived derived = own->derived;
+      if (derived.compose_key == "{}")
+        derived.compose_key = std::string_view(label).substr(own->key.size());
+      if (!derived.compose_key.empty())
+        return lines_.push_back(DerivedLabelLine(derived, difference));
     }
     // In Compose, `labels` holds the containers' labels, and `deploy.labels` the service's own.
     const bool of_service = !hints_.service.empty() && difference.field.starts_with("annotations.");

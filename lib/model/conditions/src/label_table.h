@@ -67,6 +67,7 @@ inline constexpr auto kLabelRows = [] {
       "changed.";
   return std::to_array<LabelRow>({
       {NodeFact::kExecutors, {kExecutorsLabel, kEngine, kProgram}},
+      {NodeFact::kFeatures, {"swarm.features", kEngine, kProgram}},
       {NodeFact::kPlugins, {"swarm.plugins", kEngine, kProgram}},
       {NodeFact::kRelease, {"swarm.agent-version", kEngine, kProgram}},
       {Ability::kAllowsPrivileged, {"swarm.allow.privileged", kEngine, kAllows}},

@@ -55,6 +55,7 @@ TEST(NodeReportTest, EachFactHasItsReleasedLabel) {
   for (const auto& [fact, key] : {std::pair(kRelease, "swarm.agent-version"),
                                   {kPlugins, "swarm.plugins"},
                                   {kExecutors, "swarm.executors"},
+                                  {kFeatures, "swarm.features"},
                                   {kOwnOutage, "swarm.unavailable"},
                                   {kOwnAllowance, "swarm.allow.by"},
                                   {kGivenUp, "swarm.network.given-up"},

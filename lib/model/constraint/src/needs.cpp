@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <initializer_list>
 #include <optional>
+#include <ranges>
 
 #include "base/status_text.h"
 #include "base/strings.h"
@@ -22,6 +23,27 @@ constexpr std::size_t kLongestName = 100;
 
 std::string ShownName(std::string_view name) {
   return name.size() <= kLongestName ? std::string(name) : "with a very long name";
+}
+
+std::string AdviceForFeatures(const std::vector<model::Feature>& features,
+                              const std::string& named_executor) {
+  constexpr std::size_t kMostShown = 5;
+  std::vector<std::string> names;
+  std::string executors = named_executor.empty() ? "" : ShownName(named_executor);
+  for (const model::Feature& feature : features) {
+    const std::string key = feature.ComposeKey();
+    const std::string name = ShownName(key.empty() ? feature.label : key);
+    const std::string able = base::Join(base::Split(feature.option->executors, ' '), " or ");
+    if (!named_executor.empty() && !feature.option->WorksWith(named_executor)) {
+      return "an executor that supports " + name + " (use " + able + " in place of " +
+             ShownName(named_executor) + ", or remove " + name + ")";
+    }
+    if (executors.empty() && able != "any") executors = able;
+    if (names.size() < kMostShown && !std::ranges::contains(names, name)) names.push_back(name);
+  }
+  return "a node that supports " + base::Join(names, ", ") + " (it needs this release of swarmd" +
+         (executors.empty() ? "" : " with the executor " + executors) +
+         "; Docker Engines and earlier releases would ignore that)";
 }
 
 }  // namespace
@@ -48,7 +70,9 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
     const auto routes = domains::Parse(value);
     has_domain_ = routes.ok() && !routes->empty();
   }
-  needs_swarmd_ = no_network_ || has_domain_ || (!privileged.empty() && privileged != "false") ||
+  features_ = workload.Features();
+  needs_swarmd_ = !features_.empty() || no_network_ || has_domain_ ||
+                  (!privileged.empty() && privileged != "false") ||
                   !label(option::kDevices).empty() || !label(option::kGpus).empty() ||
                   !label(option::kPublishAddress).empty() || !label(option::kDockerSocket).empty();
   if (needs_swarmd_) {
@@ -68,8 +92,23 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
   needs_images_ = spec.has_container() && name_.empty();
 }
 
+const model::Feature* ExecutorNeed::IgnoredOn(const pb::Node& node) const {
+  if (features_.empty()) return nullptr;
+  const pb::NodeDescription& own = node.description();
+  // The administrator of a Docker Engine can give it any label.
+  if (peers::IsDockerEngine(own)) return &features_.front();
+  const std::string_view executor = name_.empty() ? conditions::DefaultExecutorOf(own) : name_;
+  auto known = std::views::split(conditions::ValueOf(own, conditions::NodeFact::kFeatures), ',');
+  for (const model::Feature& feature : features_) {
+    const auto is_it = [&](auto key) { return std::string_view(key) == feature.option->key; };
+    if (!feature.option->WorksWith(executor) || std::ranges::none_of(known, is_it)) return &feature;
+  }
+  return nullptr;
+}
+
 ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
   if (needs_images_ && IgnoresImages(node)) return Lack::kImages;
+  if (IgnoredOn(node) != nullptr) return Lack::kExecutor;
   if (!is_particular() || !node.description().has_engine()) return Lack::kNone;
   if ((no_network_ || has_domain_) && peers::IsDockerEngine(node.description()))
     return Lack::kExecutor;
@@ -107,6 +146,7 @@ std::string ExecutorNeed::Advice(Lack lack) const {
            "the label swarm.executor=process, or the name of the node's external executor. In a "
            "stack, put the label into the Compose file)";
   }
+  if (!features_.empty()) return AdviceForFeatures(features_, name_);
   if (no_network_ || has_domain_) {
     return "a node that runs swarmd" + (name_.empty() ? "" : " with executor " + ShownName(name_)) +
            (no_network_ ? " (Docker Engines would ignore swarm.network-mode=none)"

@@ -280,6 +280,26 @@ TEST(ExecutorNeedTest, TheTasksExecutorMustAllowAllItsPrivileges) {
   EXPECT_EQ(lack(), Lack::kPermission);
 }
 
+TEST(ExecutorNeedTest, AFeatureNeedsANodeThatReportsItAndAnExecutorThatActsOnIt) {
+  using Lack = ExecutorNeed::Lack;
+  pb::TaskSpec spec;
+  option::kContainerKey.Set(spec.mutable_container()->mutable_labels(), "512", "cpu_shares");
+  pb::Node node;
+  auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+  const auto lack = [&] { return ExecutorNeed(spec, nullptr).LackOn(node); };
+  EXPECT_EQ(lack(), Lack::kExecutor) << "a Docker Engine";
+  node.mutable_description()->mutable_engine()->set_engine_version("oci");
+  labels["swarm.executors"] = "oci,process";
+  labels["swarm.agent-version"] = "0.5.0";
+  EXPECT_EQ(lack(), Lack::kExecutor) << "an earlier release";
+  EXPECT_TRUE(ExecutorNeed(spec, nullptr).Advice(Lack::kExecutor).contains("supports cpu_shares"));
+  labels["swarm.features"] = model::KnownFeatures();
+  EXPECT_EQ(lack(), Lack::kNone);
+  option::kExecutor.Set(spec.mutable_container()->mutable_labels(), "process");
+  EXPECT_EQ(lack(), Lack::kExecutor);
+  EXPECT_TRUE(ExecutorNeed(spec, nullptr).Advice(Lack::kExecutor).contains("use oci or docker"));
+}
+
 TEST(ExecutorNeedTest, ADomainNeedsSwarmd) {
   pb::Annotations service;
   (*service.mutable_labels())["swarm.domain"] = "a.example:80";

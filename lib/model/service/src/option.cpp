@@ -2,9 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <cmath>
+#include <ranges>
 #include <system_error>
 
 #include "base/units.h"
@@ -52,6 +54,13 @@ std::optional<double> ParseNumber(std::string_view text) {
 }
 
 }  // namespace detail
+
+bool Declaration::WorksWith(std::string_view executor) const {
+  // The simulated executor stands for any other.
+  if (executors.empty() || executors == "any" || executor == "sim") return true;
+  return std::ranges::any_of(std::views::split(executors, ' '),
+                             [executor](auto word) { return std::string_view(word) == executor; });
+}
 
 std::string Declaration::WhyInvalid(std::string_view value) const {
   switch (type) {

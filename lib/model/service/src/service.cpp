@@ -119,6 +119,38 @@ std::map<std::string, std::string> Workload::MembersOf(const option::Declaration
   return members;
 }
 
+std::string Feature::ComposeKey() const {
+  const std::string_view key = option->derived.compose_key;
+  return key == "{}" ? label.substr(option->key.size()) : std::string(key);
+}
+
+std::vector<Feature> Workload::Features() const {
+  std::vector<Feature> out;
+  for (const auto& [place, labels] : {std::pair(option::kService, &annotations_->labels()),
+                                      std::pair(option::kContainer, &container().labels())}) {
+    for (const auto& [label, value] : *labels) {
+      if (!label.starts_with(option::kPrefix) || value.empty() || value == "false") continue;
+      const option::Declaration* one = option::Find(label);
+      if (one != nullptr && !one->executors.empty() && (one->places & place) != 0)
+        out.push_back({one, label});
+    }
+  }
+  std::ranges::sort(out, {}, &Feature::label);
+  out.erase(std::ranges::unique(out).begin(), out.end());
+  return out;
+}
+
+const std::string& KnownFeatures() {
+  static const std::string keys = [] {
+    std::string out;
+    for (const option::Declaration* one : option::All()) {
+      if (!one->executors.empty()) out.append(out.empty() ? "" : ",").append(one->key);
+    }
+    return out;
+  }();
+  return keys;
+}
+
 bool Service::IsPerNode() const {
   const pb::Placement& placement = task().placement();
   return IsGlobal() || placement.max_replicas() > 0 || !placement.preferences().empty();
@@ -140,7 +172,9 @@ bool Service::HasSameOptionsForNodes(const Service& other) const {
     return found != nullptr ? std::string_view(*found) : "";
   };
   return std::ranges::all_of(option::All(), [&](const option::Declaration* one) {
-    return !one->replaces_tasks || text(one, *this) == text(one, other);
+    if (!one->replaces_tasks) return true;
+    if (!one->IsPrefix()) return text(one, *this) == text(one, other);
+    return one->MembersIn(annotations().labels()) == one->MembersIn(other.annotations().labels());
   });
 }
 

@@ -32,6 +32,7 @@ enum class NodeFact : std::uint8_t {
   kRelease,    // of swarmd
   kPlugins,    // see plugin_list/plugin_list.h
   kExecutors,  // separated by commas; the first is the default. Docker Engines list none.
+  kFeatures,   // see model::KnownFeatures
 
   // An executor tells its agent these two. The agent passes them on under the executor's name.
   kOwnOutage,     // why it cannot run tasks

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "model/service.h"
 #include "swarm/task.h"
 #include "swarmkit/v1/objects.pb.h"
 
@@ -41,6 +42,8 @@ class ExecutorNeed {
   bool is_particular() const { return !name_.empty() || needs_swarmd_; }
 
   Lack LackOn(const pb::Node& node) const;
+  // Returns the first of the task's features that the node would ignore, or null.
+  const model::Feature* IgnoredOn(const pb::Node& node) const;
   // Returns a text that says what is missing and how to provide it, or "" for kNone.
   std::string Advice(Lack lack) const;
 
@@ -49,6 +52,7 @@ class ExecutorNeed {
  private:
   std::string name_;
   std::vector<std::string> permissions_;  // such as "device:/dev/fuse"
+  std::vector<model::Feature> features_;
   bool needs_swarmd_ = false;
   bool no_network_ = false;
   bool has_domain_ = false;

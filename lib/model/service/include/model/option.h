@@ -34,7 +34,7 @@ enum class Type : std::uint8_t { kText, kFlag, kChoice, kCount, kTime, kNumber }
 
 // How a plan describes the change of an option that deployments derive from the Compose file.
 struct Derived {
-  std::string_view compose_key = {};
+  std::string_view compose_key = {};  // for a prefix, "{}" stands for the member
   // If these are not empty, they are shown in place of the values. "{}" stands for the new value.
   std::string_view when_set = {};
   std::string_view when_removed = {};  // also shown if the new value is "false"
@@ -51,6 +51,10 @@ struct Declaration {
   // Nodes act on it. A task keeps the labels of its creation, so a change replaces the tasks.
   bool replaces_tasks = false;
   bool inherited = false;  // by the job that `swarmctl run` copies from the service
+  // The executors that act on it, separated by spaces, or "any" if another part of the node does.
+  // If this is set, its tasks run only on nodes that report the option, and with these executors.
+  // A new meaning needs a new option, because earlier releases report the old one.
+  std::string_view executors = {};
 
   // For an enumeration: the word of each enumerator after kUnset, separated by spaces.
   std::string_view choices = {};
@@ -70,6 +74,7 @@ struct Declaration {
   bool Covers(std::string_view label) const {
     return IsPrefix() ? label.starts_with(key) : label == key;
   }
+  bool WorksWith(std::string_view executor) const;
   // Returns advice such as "use true or false", or "" if the value is valid.
   std::string WhyInvalid(std::string_view value) const;
 

@@ -20,6 +20,12 @@ SWARM_OPTION(kGpus, std::string_view, .key = "swarm.gpus", .places = kService | 
     .replaces_tasks = true, .inherited = true, .may_be_empty = true,
     .derived = {.compose_key = "gpus"}, .example = "`all`, `2`",
     .sentence = "The containers get these [GPUs](privileges.md).")
+// The members are in lib/policy/privileges/include/privileges/container_keys.h.
+SWARM_OPTION(kContainerKey, std::string_view, .key = "swarm.container.",
+    .places = kService | kContainer, .replaces_tasks = true, .inherited = true,
+    .executors = "oci docker", .derived = {.compose_key = "{}"},
+    .example = "`swarm.container.pid=host`",
+    .sentence = "The containers get this [key of Compose](privileges.md#labels).")
 SWARM_OPTION(kDockerSocket, std::string_view, .key = "swarm.docker-socket",
     .places = kService | kContainer, .replaces_tasks = true, .inherited = true,
     .may_be_empty = true, .example = "`viewer`",

@@ -29,6 +29,16 @@ struct ProjectPath {
   std::string path;  // clean
 };
 
+// An option that a task must not run without. See option::Declaration::executors.
+struct Feature {
+  const option::Declaration* option = nullptr;
+  std::string label;  // differs from the option's key if that is a prefix
+
+  // Returns the key of the Compose file from which deployments derive it, or "".
+  std::string ComposeKey() const;
+  friend bool operator==(const Feature&, const Feature&) = default;
+};
+
 // What a service has in common with its tasks. A task keeps the definition and the labels that its
 // service had when the task was created.
 class Workload {
@@ -98,6 +108,8 @@ class Workload {
   }
   // For a prefix: returns the values by the rest of their keys.
   std::map<std::string, std::string> MembersOf(const option::Declaration& prefix) const;
+  // Returns them in the order of their labels. An empty value or "false" asks for nothing.
+  std::vector<Feature> Features() const;
 
  private:
   const pb::Annotations* annotations_;
@@ -145,6 +157,9 @@ inline Workload Of(const pb::Task& task) {
 }
 // A task that is not stored may lack its definition or its labels.
 Workload Of(const Task& task);
+
+// Returns the keys of the options that this release offers as features, separated by commas.
+const std::string& KnownFeatures();
 
 // Returns the value of option::kProjectPath for files that are at `source` on a node.
 std::string ProjectPathValue(std::string_view node_id, std::string_view source);
