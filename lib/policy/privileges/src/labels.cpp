@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "model/namespaces.h"
 #include "model/service.h"
 #include "privileges/publish_addresses.h"
 
@@ -120,7 +121,7 @@ Result<Labelled> Read(const model::Workload& service) {
 
 // `connected` is true if the task has networks or published ports.
 Status CheckNetworkMode(const model::Workload& service, bool connected) {
-  if (!service.HasNoNetwork()) return {};
+  if (!service.Has(option::kNetworkMode)) return {};
   const std::string& value = *service.TextOf(option::kNetworkMode);
   if (value != "none")
     return LabelError(option::kNetworkMode, value,
@@ -133,6 +134,7 @@ Status CheckNetworkMode(const model::Workload& service, bool connected) {
 }  // namespace
 
 Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
+  SWARM_RETURN_IF_ERROR(model::CheckNamespaces(model::Of(service)));
   if (const auto* value = option::kNetworkMode.TextIn(service.annotations().labels())) {
     return LabelError(option::kNetworkMode, *value,
                       "has no effect as a label of the service; set it with --container-label");
@@ -157,6 +159,7 @@ Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
 }
 
 Result<Labelled> ReadLabels(const pb::Task& task) {
+  SWARM_RETURN_IF_ERROR(model::CheckNamespaces(model::Of(task)));
   SWARM_RETURN_IF_ERROR(CheckNetworkMode(
       model::Of(task), !task.networks().empty() || !task.endpoint().ports().empty()));
   SWARM_ASSIGN_OR_RETURN(Labelled out, Read(model::Of(task)));

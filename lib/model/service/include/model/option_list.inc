@@ -42,6 +42,24 @@ SWARM_OPTION(kNetworkMode, std::string_view, .key = "swarm.network-mode", .place
     .example = "`none`",
     .sentence = "The tasks have [only a loopback "
                 "interface](networks.md#containers-without-networks).")
+// See model/namespaces.h.
+SWARM_OPTION(kShares, std::string_view, .key = "swarm.shares", .places = kService | kContainer,
+    .replaces_tasks = true, .executors = "oci docker", .derived = {.compose_key = "sidecars",
+    .when_set = "may join its namespaces ({})", .when_removed = "none"},
+    .example = "`network,pid,ipc`",
+    .sentence = "Services of its stack may join [these namespaces](networks.md#sidecars).")
+SWARM_OPTION(kJoinNetwork, std::string_view, .key = "swarm.join.network",
+    .places = kService | kContainer, .replaces_tasks = true, .inherited = true,
+    .executors = "oci docker", .derived = {.compose_key = "network_mode"},
+    .example = "`service:vpn`", .sentence = "The tasks have that service's network.")
+SWARM_OPTION(kJoinPid, std::string_view, .key = "swarm.join.pid", .places = kService | kContainer,
+    .replaces_tasks = true, .inherited = true, .executors = "oci docker",
+    .derived = {.compose_key = "pid"}, .example = "`service:app`",
+    .sentence = "The tasks see that service's processes.")
+SWARM_OPTION(kJoinIpc, std::string_view, .key = "swarm.join.ipc", .places = kService | kContainer,
+    .replaces_tasks = true, .inherited = true, .executors = "oci docker",
+    .derived = {.compose_key = "ipc"}, .example = "`service:app`",
+    .sentence = "The tasks have that service's shared memory.")
 // A label, unlike a restart policy, can change without replacing the running tasks.
 SWARM_OPTION(kMayComplete, bool, .key = "swarm.may-complete", .by_default = "false",
     .derived = {.compose_key = "restart",

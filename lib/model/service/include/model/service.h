@@ -88,8 +88,8 @@ class Workload {
   // Returns where its labels say that the paths of its project are. It may not mount them.
   std::vector<ProjectPath> ProjectPaths() const;
 
-  // Whether the tasks have only a loopback interface.
-  bool HasNoNetwork() const { return Has(option::kNetworkMode); }
+  // Whether the tasks get no interface but loopback, or only those of another service.
+  bool HasNoNetwork() const { return Has(option::kNetworkMode) || Has(option::kJoinNetwork); }
 
   // Returns the option's value as it was written, valid or not, or null.
   const std::string* TextOf(const option::Declaration& wanted) const;
