@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Takes generated projects through their life under Docker Compose, and on default nodes with the executors
-`oci` and `docker`. What the programs observe may differ only as the table in the manual says.
+`oci` and `docker`. What the programs observe may differ only as DIFFERENCES says.
 
 usage: compose_life_test.py BUILD      exit code 77: not possible on this machine
 SWARM_SEED=17 runs that project alone, and SWARM_RUNS=10 runs ten projects.
@@ -29,13 +29,12 @@ import machines  # noqa: E402
 import registry  # noqa: E402
 from machines import BRIDGE, check, eventually  # noqa: E402
 
-MANUAL, HEADING = HERE.parents[2] / "docs/reference/compose.md", "## What a program observes"
 STEPS = ["first start", "restart", "crash", "reboot", "changed variable", "moved tag", "pull", "down and up"]
 # Between them, these have each restart policy, condition and layout of networks.
 USUAL_SEEDS = [2, 5, 6, 7]
 CALLER = '#!/bin/sh\nprintf "Content-Type: text/plain\\r\\n\\r\\n%s" "$REMOTE_ADDR"\n'
 ADDRESS = r"\d+\.\d+\.\d+\.\d+"
-# The services that a row of the table may name.
+# The services that a row of DIFFERENCES may name.
 KINDS = {
     "any": lambda service: True,
     "without `hostname`": lambda service: "hostname" not in service,
@@ -45,6 +44,31 @@ KINDS = {
     "with volumes": lambda service: bool(service["volumes"]),
     "without volumes": lambda service: not service["volumes"],
 }
+# What may differ: (observation, steps, kind of service). docs/reference/compose.md sums it up.
+DIFFERENCES = [
+    # Starts a new container.
+    ("files outside volumes", "restart, crash, reboot", "any"),
+    # Restarts it.
+    ("whether it runs", "crash, reboot", "without `restart`"),
+    # Restarts it.
+    ("whether it runs", "reboot", "with `on-failure`"),
+    # Resolves the tag again.
+    ("image", "restart, down and up", "any"),
+    # Assigns a new one.
+    ("hostname", "restart", "without volumes"),
+    # Assigns a new one at the next deployment, unless the service has volumes.
+    ("hostname", "crash, reboot", 'with `restart: "no"`'),
+    # Keeps it.
+    ("hostname", "changed variable, pull", "with volumes"),
+    # 12 letters and digits under `oci`.
+    ("form of the hostname", "any", "without `hostname`"),
+    # The peer's virtual IP.
+    ("address of a peer's name", "any", "any"),
+    # 1450, to leave room for the tunnel.
+    ("MTU", "any", "any"),
+    # 2 lower, but a packet that would reach a container still arrives.
+    ("TTL of packets from outside", "any", "any"),
+]
 # What the programs have told during this step: (machine's address, project, service, event).
 EVENTS = []
 # How often each observation had a result under Compose. A broken one would be empty on all hosts, and equal.
@@ -283,17 +307,6 @@ class OnNode(Project):
             task["desired_state"] in ("READY", "RUNNING") for task in json.loads(tasks))}
 
 
-def read_table():
-    """Returns a triple (observation, step, kind of service) for each difference that the manual lists."""
-    section = MANUAL.read_text().split(HEADING)[1].split("\n## ")[0]
-    rows = re.findall(r"^\| (.*?) \| (.*?) \| (.*?) \|", section, re.MULTILINE)
-    listed = {(what, step, kind) for what, steps, kind in rows[1:] for step in steps.split(", ")}
-    for _, step, kind in listed:
-        check(step in ["any", *STEPS] and kind in KINDS, "the table has an unknown step or kind of service: "
-              "%s, %s" % (step, kind))
-    return listed
-
-
 def compare(step, projects, listed, occurred):
     """`projects` has the same project on each host, Compose's first. Returns the unlisted differences."""
     theirs, *others = in_parallel(lambda project: project.observe(step), projects)
@@ -313,7 +326,8 @@ def compare(step, projects, listed, occurred):
 
 
 def main(folder, build):
-    listed, occurred, faults = read_table(), set(), []
+    listed = {(what, step, kind) for what, steps, kind in DIFFERENCES for step in steps.split(", ")}
+    occurred, faults = set(), []
     seeds = range(1, int(os.environ["SWARM_RUNS"]) + 1) if "SWARM_RUNS" in os.environ else USUAL_SEEDS
     seeds = [int(os.environ["SWARM_SEED"])] if "SWARM_SEED" in os.environ else seeds
     start_servers()
@@ -361,7 +375,7 @@ def main(folder, build):
         print("%5.1f s  %s" % (time.monotonic() - begin, step))
     else:
         if set(USUAL_SEEDS) <= set(seeds):
-            faults += ["the manual lists a difference that never occurred: %s (%s; %s)" % row
+            faults += ["a listed difference never occurred: %s (%s; %s)" % row
                        for row in sorted(listed - occurred)]
             faults += ["no program has observed this: " + what for what in RESULTS if not RESULTS[what]]
     print(dict(RESULTS))
