@@ -30,6 +30,7 @@ enum class Label : std::uint8_t {
   kExternal,
   kBoot,
   kRestarts,
+  kHooks,
   kSlotService,
   kSlotNumber,
   kSlotTarget,
@@ -120,6 +121,7 @@ inline constexpr auto kLabelRows = [] {
       {Label::kExternal, {"swarm.external-task", kTask, kOfAgent}},
       {Label::kBoot, {"swarm.boot-id", kTask, kOfAgent}},
       {Label::kRestarts, {"swarm.restarts", kTask, kOfAgent}},
+      {Label::kHooks, {"swarm.hook-progress", kTask, kOfAgent}},
 
       {EngineNote::kStoredIn,
        {"swarm.stored-in", kVolume,

@@ -111,6 +111,8 @@ std::string Encode(const AgentNotes& notes) {
   const auto add = [&bytes](Label label, std::string_view value) {
     if (!value.empty()) bytes += EncodeTaskLabel(LabelKey(label), value);
   };
+  if (notes.hooks != HookProgress::kNone)
+    add(Label::kHooks, std::to_string(static_cast<int>(notes.hooks)));
   if (notes.restarts > 0) add(Label::kRestarts, std::to_string(notes.restarts));
   add(Label::kBoot, notes.boot);
   if (notes.external) add(Label::kExternal, "true");
@@ -134,6 +136,8 @@ AgentNotes TakeAgentNotes(pb::Task* task, std::string* bytes) {
   notes.external = !take(LabelKey(Label::kExternal)).empty();
   notes.boot = take(LabelKey(Label::kBoot));
   notes.restarts = std::strtoull(take(LabelKey(Label::kRestarts)).c_str(), nullptr, 10);
+  notes.hooks =
+      static_cast<HookProgress>(std::strtoul(take(LabelKey(Label::kHooks)).c_str(), nullptr, 10));
   return notes;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "model/hooks.h"
 #include "swarm/times.h"
 
 namespace swarm::model {
@@ -33,7 +34,8 @@ Duration GraceOf(const pb::ContainerSpec& container) {
 }
 
 Duration StopTimeoutOf(const pb::TaskSpec& task) {
-  return std::max<Duration>(std::chrono::minutes(1),
+  return PreStopTimeOf(task.container()) +
+         std::max<Duration>(std::chrono::minutes(1),
                             GraceOf(task.container()) + std::chrono::seconds(30));
 }
 

@@ -10,7 +10,7 @@ namespace swarm::privileges {
 
 std::vector<Asked> AskedOfNode(const Labelled& labelled) {
   std::vector<Asked> asked;
-  if (labelled.privileged) asked.push_back({Kind::kPrivileged, ""});
+  if (labelled.privileged || labelled.privileged_hooks) asked.push_back({Kind::kPrivileged, ""});
   for (const auto& device : labelled.devices) asked.push_back({Kind::kDevice, device.on_host});
   if (labelled.gpus) asked.push_back({Kind::kGpus, ""});
   return asked;

@@ -107,7 +107,7 @@ bool UsesHostNetwork(const pb::ServiceSpec& spec, const Reader* objects) {
 std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
                           const Reader* objects) {
   AskedList out;
-  if (labelled.privileged) out.Add(Kind::kPrivileged);
+  if (labelled.privileged || labelled.privileged_hooks) out.Add(Kind::kPrivileged);
   for (const Device& device : labelled.devices) out.Add(Kind::kDevice, device.on_host);
   if (labelled.gpus) out.Add(Kind::kGpus);
   const pb::ContainerSpec& container = spec.task().container();

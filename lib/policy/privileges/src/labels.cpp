@@ -95,6 +95,7 @@ Result<Labelled> Read(const model::Workload& service) {
     if (!privileged) return LabelError(option::kPrivileged, *value, "is neither true nor false");
     out.privileged = *privileged;
   }
+  out.privileged_hooks = service.Value(option::kPrivilegedHooks);
   if (const auto* value = service.TextOf(option::kDevices); value && !value->empty()) {
     SWARM_RETURN_IF_ERROR(ReadDevices(*value, &out.devices));
   }

@@ -65,6 +65,9 @@ void AddBorrowed(std::string_view folder, pb::Task* task);
 // Removes the notes that are meant for executors, and that a container must not have as labels.
 void RemoveExecutorNotes(std::map<std::string, std::string>* labels);
 
+// How far the hooks of a task's container have come. A hook never runs twice.
+enum class HookProgress : std::uint8_t { kNone, kPostStartBegun, kPostStartDone, kPreStopBegun };
+
 // What an agent stores with each task.
 struct AgentNotes {
   std::string executor = {};
@@ -72,6 +75,7 @@ struct AgentNotes {
   bool external = false;       // the task keeps running without its executor
   std::string boot = {};       // the ID of the boot in which it may start
   std::uint64_t restarts = 0;  // without a manager
+  HookProgress hooks = HookProgress::kNone;
   friend bool operator==(const AgentNotes&, const AgentNotes&) = default;
 };
 

@@ -75,6 +75,32 @@ SWARM_OPTION(kCheckPorts, bool, .key = "swarm.check-ports", .replaces_tasks = tr
     .by_default = "true",
     .sentence = "Nodes [check the ports of its "
                 "domains](domains.md#when-a-domain-does-not-answer).")
+// model/hooks.h says where the commands are.
+SWARM_OPTION(kPostStart, std::uint64_t, .key = "swarm.post-start", .places = kContainer,
+    .written = true, .inherited = true, .executors = "oci docker", .least = 1, .most = 100,
+    .derived = {.compose_key = "post_start"},
+    .sentence = "the number of its [`post_start` hooks](stacks.md#hooks)")
+SWARM_OPTION(kPreStop, std::uint64_t, .key = "swarm.pre-stop", .places = kContainer,
+    .written = true, .executors = "oci docker", .least = 1, .most = 100,
+    .derived = {.compose_key = "pre_stop"},
+    .sentence = "the number of its [`pre_stop` hooks](stacks.md#hooks)")
+SWARM_OPTION(kPrivilegedHooks, bool, .key = "swarm.privileged-hooks", .places = kContainer,
+    .inherited = true, .executors = "oci docker", .by_default = "false",
+    .derived = {.compose_key = "privileged hooks"},
+    .sentence = "[Hooks](stacks.md#hooks) may be privileged, if the managers and the node allow "
+                "privileged containers.")
+// The node lends only the volumes of the task's own stack.
+SWARM_OPTION(kVolumesFrom, std::string_view, .key = "swarm.volumes-from", .places = kContainer,
+    .inherited = true, .executors = "oci docker", .derived = {.compose_key = "volumes_from"},
+    .example = "`shop_db:ro,shop_web`",
+    .sentence = "The tasks mount the anonymous volumes of [these services of their "
+                "stack](stacks.md#volumes-of-another-service).")
+SWARM_OPTION(kLendsVolumes, bool, .key = "swarm.lends-volumes", .places = kContainer,
+    .written = true, .executors = "oci docker", .by_default = "false",
+    .sentence = "marks a job whose anonymous volumes are kept for `volumes_from`")
+SWARM_OPTION(kRestartsWith, std::string_view, .key = "swarm.restarts-with",
+    .derived = {.compose_key = "depends_on.restart"}, .example = "`shop_db,shop_cache`",
+    .sentence = "`service restart` of one of these services [restarts it too](stacks.md#order).")
 
 // Domains
 SWARM_OPTION(kDomain, std::string_view, .key = "swarm.domain", .places = kService | kContainer,

@@ -35,6 +35,7 @@ struct Gpus {
 
 struct Labelled {
   bool privileged = false;
+  bool privileged_hooks = false;  // needs the same permission
   std::vector<Device> devices;
   std::optional<Gpus> gpus;
   // The label's value, for ResolveAddresses of publish_addresses.h. It needs no permission.
