@@ -257,6 +257,8 @@ SWARM_OPTION(kSilenceTimeout, Duration, .key = "swarm.silence-timeout", .places 
                 "`cluster update --silence-timeout` sets the label.")
 
 // Written by swarmd and swarmctl
+SWARM_OPTION(kDefinedIn, std::string_view, .key = "swarm.defined-in", .written = true,
+    .derived = {.hidden = true}, .sentence = "the Compose file that defines the service")
 SWARM_OPTION(kRunOf, std::string_view, .key = "swarm.run-of", .written = true, .may_be_empty = true,
     .sentence = "the service from which `swarmctl run` created the job")
 SWARM_OPTION(kPreStart, std::string_view, .key = "swarm.pre-start", .places = kContainer,
