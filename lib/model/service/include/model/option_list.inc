@@ -274,6 +274,15 @@ SWARM_OPTION(kImageUpdatesTried, std::string_view, .key = "swarm.image-updates.t
     .sentence = "the digest that [image updates](images.md#automatic-image-updates) skip")
 SWARM_OPTION(kProjectPath, std::string_view, .key = "swarm.mount:", .written = true,
     .sentence = "where a [path of the project](stacks.md#data-stays-where-it-is) is stored")
+SWARM_OPTION(kCopy, std::string_view, .key = "swarm.copy:", .places = kContainer, .written = true,
+    .executors = "oci docker", .derived = {.compose_key = "volumes", .hidden = true},
+    .sentence = "the image with the [copied files](stacks.md#copied-files) of the mount at that "
+                "path")
+SWARM_OPTION(kRemounts, std::string_view, .key = "swarm.remounts", .places = kContainer,
+    .written = true, .derived = {.compose_key = "volumes",
+    .when_set = "a mounted file or folder was replaced on the node"},
+    .sentence = "a number that a deployment raises if the source of a [live "
+                "mount](stacks.md#mounts-of-a-project) was replaced")
 SWARM_OPTION(kProjectFile, std::string_view, .key = "swarm.project-file", .places = kPayload,
     .written = true, .may_be_empty = true,
     .sentence = "the [project file](stacks.md#copied-files) that it contains")
