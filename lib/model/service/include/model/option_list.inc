@@ -42,6 +42,12 @@ SWARM_OPTION(kNetworkMode, std::string_view, .key = "swarm.network-mode", .place
     .example = "`none`",
     .sentence = "The tasks have [only a loopback "
                 "interface](networks.md#containers-without-networks).")
+SWARM_OPTION(kContainerName, std::string_view, .key = "swarm.container-name", .places = kContainer,
+    .derived = {.compose_key = "container_name"}, .example = "`mqtt`",
+    .sentence = "Docker's socket on the task's node finds the container by this name.")
+SWARM_OPTION(kExpose, std::string_view, .key = "swarm.expose", .places = kContainer,
+    .derived = {.compose_key = "expose"}, .example = "`80,53/udp,9000-9010`",
+    .sentence = "Docker's socket lists these ports as exposed.")
 // See model/namespaces.h.
 SWARM_OPTION(kShares, std::string_view, .key = "swarm.shares", .places = kService | kContainer,
     .replaces_tasks = true, .executors = "oci docker", .derived = {.compose_key = "sidecars",
@@ -289,6 +295,12 @@ SWARM_OPTION(kProjectFile, std::string_view, .key = "swarm.project-file", .place
 SWARM_OPTION(kVersionOf, std::string_view, .key = "swarm.version-of", .places = kPayload,
     .written = true, .may_be_empty = true,
     .sentence = "its name in the stack")
+SWARM_OPTION(kNetworkOf, std::string_view, .key = "swarm.network-of", .places = kNetwork,
+    .written = true,
+    .sentence = "the name that it takes when its stack's services move to it")
+SWARM_OPTION(kEngineNetwork, std::string_view, .key = "swarm.engine-network", .places = kNetwork,
+    .written = true,
+    .sentence = "the node whose Docker Engine has the network")
 SWARM_OPTION(kVersionDeployed, std::string_view, .key = "swarm.version-deployed",
     .places = kPayload, .written = true,
     .sentence = "when it was last deployed")
