@@ -314,6 +314,9 @@ class Session {
     std::string text = Explained(status, socket);
     if (status.code() == Code::kDeadlineExceeded && !timeout.empty()) {
       text += "\ntimed out after " + timeout + " (--timeout)";
+    } else if (status.code() == Code::kDeadlineExceeded && client.timeout()) {
+      text +=
+          "\nthe default time limit has passed; give a longer one with --timeout, or 0s for none";
     }
     Outcome failed = Fail(text, run.show_usage);
     failed.out = run.out.Take();

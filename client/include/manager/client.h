@@ -163,6 +163,7 @@ class Client {
   std::optional<Duration> TimeLeft() const;
   // Gives the whole timeout anew, for undoing what has used it up.
   void RestartTimeout();
+  void SetTimeout(Duration timeout);
   void ExtendTimeout(Duration more);
   std::optional<Duration> timeout() const { return options_.timeout; }
 
@@ -173,7 +174,7 @@ class Client {
 
   const Connect connect_;
   std::shared_ptr<Channel> channel_;
-  const ClientOptions options_;
+  ClientOptions options_;
   std::optional<SteadyTime> deadline_;
   std::map<std::string, std::string> names_;
   std::set<std::string> taken_;  // places that a task is named by

@@ -59,6 +59,11 @@ std::optional<Duration> Client::TimeLeft() const {
 
 void Client::RestartTimeout() { deadline_ = Deadline(options_); }
 
+void Client::SetTimeout(Duration timeout) {
+  options_.timeout = timeout;
+  RestartTimeout();
+}
+
 void Client::ExtendTimeout(Duration more) {
   if (deadline_) *deadline_ += more;
 }

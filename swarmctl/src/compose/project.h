@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "compose/origins.h"
 #include "config/tree.h"
 #include "swarm/status.h"
 #include "variables/interpolation.h"
@@ -85,6 +86,7 @@ struct Project {
   // Looks a variable up in the environment, then in .env.
   variables::Lookup lookup;
   WrittenBinds binds;
+  Origins origins;
   // All files that were read.
   std::vector<std::string> files;
   // Includes a warning for each key that has no effect.

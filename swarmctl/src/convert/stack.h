@@ -120,6 +120,7 @@ struct StackService {
 struct Stack {
   std::string name;
   std::string folder;  // the project's folder
+  compose::Origins origins;
   // All these maps are indexed by the key in the file. As with Docker's client, `networks` has only
   // the networks that services use.
   std::map<std::string, StackNetwork> networks;

@@ -59,9 +59,7 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
         step.action == Action::kNone ? step.stored->spec() : step.spec;
     steps[step.name()] = &step;
   }
-  for (const pb::Service* orphan : plan->orphans) {
-    if (plan->prune) request.add_removed(NameOf(*orphan));
-  }
+  for (const pb::Service* orphan : plan->orphans) request.add_removed(NameOf(*orphan));
   AddImageVolumes(run, *plan, &request);
   const auto answer = run.client.Call(swarmd::v1::LocalVolumes::kGetDataPlan, request);
   if (IsUnanswered(answer.status())) return answer.status();

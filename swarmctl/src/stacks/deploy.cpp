@@ -16,6 +16,7 @@
 #include "output/words.h"
 #include "rollout/equivalence.h"
 #include "rollout/history.h"
+#include "rollout/plan_text.h"
 #include "rollout/rollback.h"
 #include "rollout/rollout.h"
 #include "rollout/tags.h"
@@ -23,6 +24,7 @@
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
+#include "stacks/deleted_services.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
 #include "stacks/project_label.h"
@@ -38,11 +40,10 @@ namespace swarm::ctl {
 namespace {
 
 Result<bool> WantsToWait(Invocation& run) {
-  const bool atomic = run.flags.Bool("atomic");
-  if (!run.flags.Given("detach")) return atomic || ShallWait(run);
-  const bool detach = run.flags.Bool("detach");
+  const bool detach = run.flags.Bool("detach") || (run.flags.Given("wait") && !ShallWait(run));
   if (detach && ShallWait(run)) return run.Misused("--detach and --wait exclude each other");
-  if (detach && atomic) return run.Misused("--detach and --atomic exclude each other");
+  if (detach && run.flags.Bool("atomic"))
+    return run.Misused("--detach and --atomic exclude each other");
   return !detach;
 }
 
@@ -69,9 +70,9 @@ Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
     if (release->state() != Release::CONVERGED) continue;
     if (!release->too_large()) break;
     return {Code::kFailedPrecondition,
-            absl::StrCat(
-                "stack ", Escaped(stack), " was not changed, because release ", release->number(),
-                " was larger than 1 MiB and is not kept; deploy with --wait instead of --atomic")};
+            absl::StrCat("stack ", Escaped(stack), " was not changed, because release ",
+                         release->number(),
+                         " was larger than 1 MiB and is not kept; deploy without --atomic")};
   }
   return Status::Ok();
 }
@@ -186,7 +187,11 @@ class Deployment {
     // Only the following steps change anything.
     SWARM_RETURN_IF_ERROR(images.Build());
     if (!builds.empty()) SWARM_RETURN_IF_ERROR(PlanAgain());
+    for (const std::string& line : rollout::BystanderLines(plan_))
+      run_.err += "Note: " + Escaped(line) + "\n";
     SWARM_RETURN_IF_ERROR(ApplyPlan());
+    // The old tasks of a release that goes on still need what the next steps remove.
+    if (is_left_to_leader_) return Status::Ok();
     RemoveObsoleteObjects(run_, plan_);
     images.RemoveOldBuilds();
     run_.Flush();
@@ -202,6 +207,7 @@ class Deployment {
 
   Status AddLabels() {
     KeepNearLabels(stored_, &stack_);
+    LabelDefiningFiles(&stack_);
     LabelComposeServices(&stack_);
     return LabelProjectNode(run_, facts_, stored_, &stack_);
   }
@@ -254,6 +260,7 @@ class Deployment {
       SWARM_RETURN_IF_ERROR(WriteObjects(run_, &plan_));
       const Result<bool> applied = release.Apply(plan_);
       const bool is_outdated = applied.ok() && !*applied;
+      is_left_to_leader_ = release.is_detached();
       if (!is_outdated) return ConcludeRelease(run_, release, applied.status(), wait_);
       SWARM_RETURN_IF_ERROR(PlanAgain());
     }
@@ -262,6 +269,7 @@ class Deployment {
   Invocation& run_;
   convert::Stack stack_;
   const bool wait_;
+  bool is_left_to_leader_ = false;
   MountFacts facts_;
   MountReport mounts_;
   pb::ListServicesResponse stored_;  // the stack's services before this deployment
@@ -273,19 +281,19 @@ class Deployment {
 
 std::vector<FlagSpec> DeployFlags() {
   std::vector<FlagSpec> out = {
-      {"prune", 0, FlagKind::kBool, "", "Remove services that are no longer in the files"},
+      {"prune", 0, FlagKind::kBool, "",
+       "Also remove the services of inactive profiles, other files and other clients"},
       {"together", 0, FlagKind::kBool, "",
        "Move the services of an older stack to one node, except those that are set to run across "
        "the cluster"},
       {"dry-run", 0, FlagKind::kBool, "", "Check the deployment and show what it would change"},
       {"no-validate", 0, FlagKind::kBool, "",
        "Skip the checks that the managers accept the stack and that a node can run each service"},
-      {"atomic", 0, FlagKind::kBool, "", "Wait, and roll the stack back if the deployment fails",
-       "Waiting"},
-      {"detach", 'd', FlagKind::kBool, "",
-       "For compatibility with Docker: --detach=false is the same as --wait", "Waiting"}};
+      {"atomic", 0, FlagKind::kBool, "", "Roll the stack back if the deployment fails", "Waiting"},
+      {"detach", 'd', FlagKind::kBool, "", "Return at once, and let the leader finish the release",
+       "Waiting"}};
   for (FlagSpec& flag : StackImageFlags()) out.push_back(std::move(flag));
-  for (FlagSpec& flag : WaitFlags()) out.push_back(std::move(flag));
+  for (FlagSpec& flag : WaitFlags(/*by_default=*/true)) out.push_back(std::move(flag));
   return out;
 }
 

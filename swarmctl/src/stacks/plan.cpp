@@ -17,6 +17,7 @@
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "service/warnings.h"
+#include "stacks/deleted_services.h"
 #include "stacks/obstacles.h"
 #include "stacks/payload_planner.h"
 #include "wait/convergence.h"
@@ -97,11 +98,11 @@ class Planner {
           PreStartRuns pre_start_runs = {})
       : stack_(stack),
         state_(state),
+        prune_(prune),
         pre_start_runs_(std::move(pre_start_runs)),
         facts_(state.facts),
         secrets_(stack.name, state.secrets, state.same_secrets, now, &plan_),
         configs_(stack.name, state.configs, state.same_secrets, now, &plan_) {
-    plan_.prune = prune;
     for (const pb::Node& node : facts_.nodes) names_[node.id()] = node.description().hostname();
   }
 
@@ -314,6 +315,7 @@ class Planner {
     for (const auto& [name, service] : stored) {
       if (IsServiceOf(stack_.name, *service)) plan_.orphans.push_back(service);
     }
+    if (!prune_) KeepServicesOfOtherFiles(stack_, &plan_);
   }
 
   // Replaces the names of networks, secrets and configs by IDs. `key` is that of the service in
@@ -515,8 +517,7 @@ class Planner {
   std::set<std::string> PayloadsUsedAfterwards() const {
     google::protobuf::RepeatedPtrField<pb::Service> after;
     if (state_.secrets.empty() && state_.configs.empty()) return {};
-    std::set<const pb::Service*> gone;
-    if (plan_.prune) gone.insert(plan_.orphans.begin(), plan_.orphans.end());
+    std::set<const pb::Service*> gone(plan_.orphans.begin(), plan_.orphans.end());
     for (const ServiceStep& step : plan_.services) {
       if (step.action == Action::kNone) continue;
       gone.insert(step.stored);
@@ -532,6 +533,7 @@ class Planner {
 
   const convert::Stack& stack_;
   const ClusterState& state_;
+  const bool prune_;
   PreStartRuns pre_start_runs_;
   services::ClusterFacts facts_;  // includes the networks that are to be created
   Plan plan_;

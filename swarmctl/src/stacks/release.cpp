@@ -26,6 +26,8 @@
 namespace swarm::ctl {
 namespace {
 
+constexpr Duration kReleaseTimeout = std::chrono::minutes(10);
+
 // Returns "USER@HOST" for the user who runs swarmctl. Over ssh or a socket, the manager cannot tell
 // administrators apart by itself.
 std::string UserAtHost() {
@@ -92,6 +94,8 @@ Result<bool> ReleaseRun::Apply(const Plan& plan) {
   if (++plans_ > kMostPlans)
     return Status(Code::kFailedPrecondition,
                   "other users keep changing stack " + Escaped(stack_) + "; try again later");
+  // The default limit starts here, so that a slow build or copy does not use it up.
+  if (wait_ && plans_ == 1 && !run_.flags.Given("timeout")) run_.client.SetTimeout(kReleaseTimeout);
   swarmd::v1::ReleasePlan message = rollout::MessageOf(plan);
   message.set_wait(wait_);
   message.set_atomic(atomic_);
@@ -135,7 +139,7 @@ Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::Re
 }
 
 Result<bool> ReleaseRun::Watch(const std::string& id) {
-  const auto end = WatchRollout(run_, stack_, id);
+  const auto end = WatchRollout(run_, stack_, id, /*detach=*/!wait_ && target_ == 0);
   if (!end.ok() && (IsUnanswered(end.status()) || end.status().cause() == Cause::kNoLeader)) {
     const bool may_undo =
         end.status().code() == Code::kCancelled && target_ == 0 && begun_->created();
@@ -145,7 +149,12 @@ Result<bool> ReleaseRun::Watch(const std::string& id) {
         may_undo ? UndoHint(run_, stack_, begun_->number()) : ""));
   }
   SWARM_RETURN_IF_ERROR(end.status());
-  has_ended_ = !end->superseded;
+  is_detached_ = end->goes_on;
+  if (is_detached_) {
+    run_.err += absl::StrCat("The release goes on; follow it with: swarmctl stack watch ",
+                             Escaped(stack_), ConnectionFlags(run_.flags), "\n");
+  }
+  has_ended_ = !end->superseded && !is_detached_;
   SWARM_RETURN_IF_ERROR(end->status);
   return true;
 }

@@ -35,6 +35,8 @@ class ReleaseRun {
   // Returns false if the release is still running, or was superseded by another release. In those
   // cases no hint may suggest undoing or finishing it.
   bool has_ended() const { return has_ended_; }
+  // Returns whether the command has left a running release to the leader.
+  bool is_detached() const { return is_detached_; }
 
  private:
   Result<swarmd::v1::ApplyReleaseResponse> Submit(const swarmd::v1::ReleasePlan& plan,
@@ -51,6 +53,7 @@ class ReleaseRun {
   int plans_ = 0;
   bool is_run_by_leader_ = false;
   bool has_ended_ = false;
+  bool is_detached_ = false;
 };
 
 // Removes from the plan's obsolete secrets and configs every object that a release in the history

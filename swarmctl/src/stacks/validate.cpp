@@ -43,7 +43,6 @@ class WriteList {
     for (const auto& write : plan.configs.writes) AddConfig(write);
     has_more_than_services_ = !origins_.empty();
     for (const ServiceStep* step : InOrderOfNeeds(plan.services)) AddService(*step);
-    if (!plan.prune) return;
     for (const pb::Service* orphan : plan.orphans) AddRemoval(orphan);
   }
 

@@ -242,7 +242,8 @@ Status DriveRollout(Invocation& run, const std::string& stack,
   }
 }
 
-Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id) {
+Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id,
+                                bool detach) {
   swarmd::v1::WatchReleaseRequest request;
   request.set_stack(stack);
   request.set_id(id);
@@ -271,6 +272,7 @@ Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const
     if (progress->done())
       return RolloutEnd{progress->failed() ? display.TakeLastFailure() : Status::Ok(),
                         progress->superseded()};
+    if (detach && !progress->waiting().empty()) return RolloutEnd{.status = {}, .goes_on = true};
     request.set_id(progress->id());
     *request.mutable_cursor() = progress->cursor();
   }

@@ -16,9 +16,12 @@ Status DriveRollout(Invocation& run, const std::string& stack, const swarmd::v1:
 struct RolloutEnd {
   Status status;
   bool superseded = false;
+  bool goes_on = false;
 };
 // Shows the progress of a rollout that the leader runs, until it ends. An empty `id` means the
-// stack's current rollout. An error means that the rollout's outcome is unknown.
-Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id);
+// stack's current rollout. An error means that the rollout's outcome is unknown. With `detach`, it
+// returns as soon as the rollout has to wait for a service.
+Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id,
+                                bool detach = false);
 
 }  // namespace swarm::ctl

@@ -113,12 +113,14 @@ class ServiceWait {
 
 }  // namespace
 
-std::vector<FlagSpec> WaitFlags() {
+std::vector<FlagSpec> WaitFlags(bool by_default) {
   return {
       {"wait", 0, FlagKind::kBool, "",
-       "Wait until the change is complete, and show the progress; see also --timeout", "Waiting"},
+       by_default ? "Wait for the result; this is the default, with a --timeout of 10 minutes"
+                  : "Wait until the change is complete, and show the progress; see also --timeout",
+       "Waiting"},
       {kMostFailuresFlag, 0, FlagKind::kUint, "5",
-       "With --wait, fail after a task has failed this many times (0 = never)", "Waiting"}};
+       "While waiting, fail after a task has failed this many times (0 = never)", "Waiting"}};
 }
 
 bool ShallWait(const Invocation& run) { return run.flags.Bool("wait"); }

@@ -10,7 +10,8 @@
 
 namespace swarm::ctl {
 
-std::vector<FlagSpec> WaitFlags();
+// `by_default` says that the command waits even without --wait.
+std::vector<FlagSpec> WaitFlags(bool by_default = false);
 // Whether --wait was given.
 bool ShallWait(const Invocation& run);
 // What --max-failures says.

@@ -49,6 +49,20 @@ void SetStored(const pb::Service& service, api::ReleasePlan::Stored* out) {
   out->set_force_update(service.spec().task().force_update());
 }
 
+// Takes back a change of option::kDefinedIn if nothing else changes, because a renamed file is no
+// reason for a release. A service that lacks the label gets it, unless the update would run a job.
+void KeepFileOfUnchanged(const pb::ServiceSpec& stored, pb::ServiceSpec* wanted) {
+  const std::string* before = model::Of(stored).TextOf(option::kDefinedIn);
+  if (model::Of(stored).Get(option::kDefinedIn) == model::Of(*wanted).Get(option::kDefinedIn) ||
+      (before == nullptr && !model::Of(stored).IsJob()))
+    return;
+  pb::ServiceSpec kept = *wanted;
+  option::Labels* labels = kept.mutable_annotations()->mutable_labels();
+  option::kDefinedIn.Erase(labels);
+  if (before != nullptr) option::kDefinedIn.Set(labels, *before);
+  if (SameMeaning(stored, kept)) *wanted = std::move(kept);
+}
+
 }  // namespace
 
 void ChooseAction(const std::string& stack, const std::map<std::string, std::string>& network_names,
@@ -65,12 +79,17 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
   AlignWithStored(stored, &step->spec);
   if (step->renews_image)
     step->spec.mutable_task()->set_force_update(stored.task().force_update() + 1);
+  KeepFileOfUnchanged(stored, &step->spec);
   step->action = SameMeaning(stored, step->spec) ? Action::kNone : Action::kUpdate;
   if (step->action == Action::kNone) return;
   step->changes = DiffServices(stored, step->spec, network_names);
   pb::ServiceSpec described = step->spec;
   described.mutable_task()->set_force_update(stored.task().force_update());
   step->description = DescribeChanges(stored, described, network_names);
+  if (const auto file = model::Of(step->spec).Get(option::kDefinedIn);
+      file && !model::Of(stored).Has(option::kDefinedIn))
+    step->description.push_back(
+        absl::StrCat("deleting it from ", std::string(*file), " will remove it"));
   if (step->renews_image)
     step->description.push_back(NewContentText(stored.task().container().image()));
   step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||
@@ -103,10 +122,12 @@ std::vector<std::string> SparedLines(const ServicePlan& plan) {
 
 api::ReleasePlan MessageOf(const ServicePlan& plan) {
   api::ReleasePlan out;
-  out.set_prune(plan.prune);
+  out.set_prune(true);
   for (const auto& [name, why] : plan.spared) out.add_spared(name);
   for (const pb::Service* orphan : plan.orphans) SetStored(*orphan, out.add_orphans());
+  for (const pb::Service* service : plan.bystanders) out.add_spared(NameOf(*service));
   std::vector<const pb::Service*> stored = plan.orphans;
+  stored.append_range(plan.bystanders);
   for (const ServiceStep& step : plan.services) {
     api::ReleasePlan::Step& added = *out.add_steps();
     added.set_where(step.where);

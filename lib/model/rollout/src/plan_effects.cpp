@@ -39,8 +39,7 @@ std::string FirstAddresses(const std::set<std::string>& addresses) {
 
 void WarnOfLostAddresses(ServicePlan* plan) {
   std::set<std::string> kept;
-  std::vector<const pb::Service*> before;
-  if (plan->prune) before = plan->orphans;
+  std::vector<const pb::Service*> before = plan->orphans;
   for (const ServiceStep& step : plan->services) {
     kept.merge(PublicAddressesOf(step.spec));
     if (step.stored != nullptr) before.push_back(step.stored);
@@ -58,6 +57,7 @@ void WarnOfLostAddresses(ServicePlan* plan) {
 // because it compares only two versions of the same service.
 void WarnOfOpenedDomains(ServicePlan* plan) {
   std::vector<const pb::Service*> before = plan->orphans;
+  before.append_range(plan->bystanders);
   for (const ServiceStep& step : plan->services) before.push_back(step.stored);
   for (const pb::Service* service : before) {
     if (service == nullptr || domains::ProtectionOf(service->spec()).IsOpen()) continue;

@@ -85,7 +85,6 @@ void OrderDomains(ServicePlan* plan) {
   }
   std::multimap<std::string, const pb::Service*> of_orphans;
   for (const pb::Service* orphan : plan->orphans) {
-    if (!plan->prune) break;
     for (const std::string& claim : ClaimsOf(orphan->spec())) of_orphans.emplace(claim, orphan);
   }
   for (std::size_t i = 0; i < plan->services.size(); ++i) {
@@ -160,9 +159,8 @@ void PlanPorts(const Services& all, ServicePlan* plan) {
       const auto [begin, end] = holders.equal_range(KeyOfPort(port));
       for (auto it = begin; it != end; ++it) {
         const PortHolder& holder = it->second;
-        const bool orphan = orphans.contains(holder.service);
         const bool own = holder.service == step.stored;
-        if (orphan && plan->prune) {
+        if (orphans.contains(holder.service)) {
           // Remove the orphan first even if the port is in mode host. Otherwise the new tasks would
           // wait for the orphan's tasks to free the port.
           step.displaces.insert(holder.service);
@@ -176,8 +174,9 @@ void PlanPorts(const Services& all, ServicePlan* plan) {
           plan->errors.push_back(
               absl::StrCat(step.where, ": port ", port.published_port(),
                            " is already in use by service ", NameOf(*holder.service),
-                           orphan ? ", which is no longer in the files; add --prune to remove it"
-                                  : "; choose another port"));
+                           std::ranges::contains(plan->bystanders, holder.service)
+                               ? ", which is not in these files; add --prune to remove it"
+                               : "; choose another port"));
         }
         step.taken_ports.insert(port.published_port());
       }

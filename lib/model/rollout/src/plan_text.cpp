@@ -34,6 +34,16 @@ std::string ActionText(const ServiceStep& step, bool built) {
 
 }  // namespace
 
+std::vector<std::string> BystanderLines(const ServicePlan& plan) {
+  std::vector<std::string> out;
+  out.reserve(plan.bystanders.size());
+  for (const pb::Service* service : plan.bystanders) {
+    out.push_back(absl::StrCat("service ", NameOf(*service),
+                               " is not in the files, and stays without --prune"));
+  }
+  return out;
+}
+
 std::vector<std::string> ServiceLines(const ServicePlan& plan,
                                       const std::set<std::string>& to_build) {
   std::vector<std::string> out;
@@ -43,11 +53,9 @@ std::vector<std::string> ServiceLines(const ServicePlan& plan,
     if (built) out.emplace_back("  its image would be built");
     for (const std::string& line : step.description) out.push_back("  " + line);
   }
-  for (const pb::Service* orphan : plan.orphans) {
-    out.push_back(absl::StrCat(
-        "service ", NameOf(*orphan),
-        plan.prune ? " would be removed" : " is not in the files, and stays without --prune"));
-  }
+  for (const pb::Service* orphan : plan.orphans)
+    out.push_back(absl::StrCat("service ", NameOf(*orphan), " would be removed"));
+  out.append_range(BystanderLines(plan));
   return out;
 }
 

@@ -193,7 +193,6 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
     return Status(Code::kFailedPrecondition,
                   title + " was larger than 1 MiB, and so was not kept; deploy its files again");
   ServicePlan plan;
-  plan.prune = true;
   // Managers compare names without regard to case.
   std::map<std::string, const pb::Service*> stored;
   for (const pb::Service& service : facts.services)

@@ -58,9 +58,10 @@ struct ServiceStep {
 // A plan holds pointers to the stored services from which it was made.
 struct ServicePlan {
   std::vector<ServiceStep> services;  // in the order of the stack's services
-  // The stack's services that the release does not have.
+  // The stack's services that the release does not have: it removes the orphans, and keeps the
+  // bystanders.
   std::vector<const pb::Service*> orphans;
-  bool prune = false;  // whether the orphans are removed
+  std::vector<const pb::Service*> bystanders;
   // The services that a rollback leaves unchanged: maps each name to the reason.
   std::map<std::string, std::string> spared;
   std::vector<std::string> warnings;

@@ -22,5 +22,6 @@ std::vector<std::string> DescribeEffects(ServicePlan* plan);
 // addresses stay reachable throughout. `cure` is the setting that the note recommends.
 std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& spec,
                          const std::string& cure);
+std::vector<std::string> BystanderLines(const ServicePlan& plan);
 
 }  // namespace swarm::rollout

@@ -1,0 +1,70 @@
+#include "stacks/deleted_services.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ranges>
+#include <string>
+#include <vector>
+
+#include "model/service.h"
+#include "output/words.h"
+#include "rollout/tags.h"
+
+namespace swarm::ctl {
+namespace {
+
+bool WasDeletedFromFiles(const convert::Stack& stack, const pb::Service& orphan) {
+  const model::Service service = model::Of(orphan);
+  const auto file = service.Get(option::kDefinedIn);
+  if (!file || !stack.origins.files.contains(std::string(*file))) return false;
+  // A service whose profile is off is still in the files, and so are its `pre_start` steps.
+  return std::ranges::none_of(stack.origins.services | std::views::keys, [&](const auto& key) {
+    const std::string name = convert::ServiceName(stack.name, key);
+    if (name == service.name()) return true;
+    return service.IsJob() && service.Has(option::kPreStart) &&
+           service.name().starts_with(name + "-") &&
+           !std::ranges::contains(stack.services | std::views::keys, key);
+  });
+}
+
+// Two projects get the same stack if their folders have the same name.
+bool SharesNothingWithStack(const rollout::ServicePlan& plan) {
+  return std::ranges::none_of(plan.services, [&plan](const rollout::ServiceStep& step) {
+    const auto has_its_image = [&step](const pb::Service* orphan) {
+      return rollout::HaveSameTag(orphan->spec(), step.spec);
+    };
+    return step.stored != nullptr || std::ranges::any_of(plan.orphans, has_its_image);
+  });
+}
+
+}  // namespace
+
+void LabelDefiningFiles(convert::Stack* stack) {
+  for (auto& [key, service] : stack->services) {
+    const auto file =
+        stack->origins.services.find(service.pre_start_of.empty() ? key : service.pre_start_of);
+    if (file != stack->origins.services.end())
+      option::kDefinedIn.Set(service.spec.mutable_annotations()->mutable_labels(), file->second);
+  }
+}
+
+void KeepServicesOfOtherFiles(const convert::Stack& stack, rollout::ServicePlan* plan) {
+  std::vector<std::string> deleted;
+  std::erase_if(plan->orphans, [&](const pb::Service* orphan) {
+    const bool is_deleted = WasDeletedFromFiles(stack, *orphan);
+    if (is_deleted) {
+      deleted.push_back(rollout::NameOf(*orphan));
+    } else {
+      plan->bystanders.push_back(orphan);
+    }
+    return !is_deleted;
+  });
+  if (deleted.empty() || !SharesNothingWithStack(*plan)) return;
+  plan->errors.push_back(fmt::format(
+      "these files share no service and no image with stack {}, and would remove {}; if they are "
+      "another project, give the stack another name, or else add --prune",
+      stack.name, Shortened(Join(deleted, ", "), 200)));
+}
+
+}  // namespace swarm::ctl

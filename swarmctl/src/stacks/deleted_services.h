@@ -1,0 +1,17 @@
+// Tells a service that was deleted from the Compose files from a service that these files never
+// had. Several files may deploy into one stack, and so may other clients.
+#pragma once
+
+#include "convert/stack.h"
+#include "rollout/plan.h"
+
+namespace swarm::ctl {
+
+// Gives each service option::kDefinedIn.
+void LabelDefiningFiles(convert::Stack* stack);
+
+// Turns each orphan into a bystander, unless it was deleted from the file that deployed it. Adds an
+// error if the files seem to be those of another project.
+void KeepServicesOfOtherFiles(const convert::Stack& stack, rollout::ServicePlan* plan);
+
+}  // namespace swarm::ctl
