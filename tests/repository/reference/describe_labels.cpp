@@ -9,11 +9,10 @@ namespace swarm {
 namespace {
 
 nlohmann::json Describe(const option::Declaration& one) {
-  constexpr std::pair<option::Place, const char*> kPlaces[] = {{option::kService, "service"},
-                                                               {option::kContainer, "container"},
-                                                               {option::kNode, "node"},
-                                                               {option::kCluster, "cluster"},
-                                                               {option::kPayload, "secret"}};
+  constexpr std::pair<option::Place, const char*> kPlaces[] = {
+      {option::kService, "service"}, {option::kContainer, "container"},
+      {option::kNode, "node"},       {option::kCluster, "cluster"},
+      {option::kPayload, "secret"},  {option::kNetwork, "network"}};
   nlohmann::json out = {{"key", one.key},          {"written", one.written},
                         {"plugin", one.plugin},    {"choices", one.choices},
                         {"example", one.example},  {"default", one.by_default},

@@ -24,6 +24,7 @@ enum Place : std::uint8_t {
   kNode = 4,
   kCluster = 8,
   kPayload = 16,  // secrets and configs
+  kNetwork = 32,
 };
 
 // What a deployer needs in order to set an option. Administrators may set all.
