@@ -116,6 +116,8 @@ inline constexpr auto kLabelRows = [] {
        {"swarm.hostname", kTask, "the [hostname](orchestration.md#hostnames) of its slot"}},
       {SlotNote::kStandbyFor, {"swarm.standby-for", kTask, kReplaces}},
       {SlotNote::kNeedsEndOf, {"swarm.needs-end-of", kTask, kReplaces}},
+      {SlotNote::kAwaitsPorts, {"swarm.awaited-ports", kTask, kReplaces}},
+      {SlotNote::kLastAttempt, {"swarm.last-attempt", kTask, kReplaces}},
       {Label::kSlotVolumes, {"swarm.slot-volumes", kTask, kOfAgent}},
       {Label::kBorrowed, {"swarm.borrowed-volumes", kTask, kOfAgent}},
       {Label::kExternal, {"swarm.external-task", kTask, kOfAgent}},

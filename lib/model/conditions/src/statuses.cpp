@@ -6,6 +6,7 @@
 #include <charconv>
 #include <cstddef>
 #include <iterator>
+#include <ranges>
 
 #include "conditions/node_status.h"
 #include "conditions/reboot.h"
@@ -30,10 +31,14 @@ struct Marker {
 
 constexpr Marker kClosedPortMarker{TaskReason::kClosedPort, "it accepts no connection on port "};
 constexpr Marker kUnhealthyMarker{TaskReason::kUnhealthySinceStart, "unhealthy since its start"};
+constexpr Marker kKeptMarker{TaskReason::kUnhealthyButKept,
+                             "unhealthy, and kept because its restart policy allows no new task"};
+constexpr Marker kIdlePortsMarker{TaskReason::kIdlePorts, "started; nothing listens on port "};
 constexpr Marker kNoNodeMarker{TaskReason::kNoNode, "no suitable node"};
 constexpr Marker<TaskReason> kMessageMarkers[] = {
     {TaskReason::kStarted, "started", MarkerPlace::kWhole},
     kClosedPortMarker,
+    kIdlePortsMarker,
     {TaskReason::kRestartedLocally, "restarted "},
     {TaskReason::kExecutorMissing, "executor missing", MarkerPlace::kWhole},
     {TaskReason::kReboot, "node shut down", MarkerPlace::kWhole},
@@ -41,6 +46,7 @@ constexpr Marker<TaskReason> kMessageMarkers[] = {
 constexpr Marker<TaskReason> kErrorMarkers[] = {
     kClosedPortMarker,
     kUnhealthyMarker,
+    kKeptMarker,
     {TaskReason::kStatusTooLarge, "the status is too large to be stored", MarkerPlace::kWhole},
     kNoNodeMarker,
 };
@@ -128,7 +134,31 @@ bool AwaitsPort(pb::TaskState state, std::string_view message) {
 }
 
 bool IsUnready(pb::TaskState state, std::string_view error) {
-  return AwaitsPort(state, error) || (state == pb::STARTING && kUnhealthyMarker.IsIn(error));
+  if (state != pb::STARTING && state != pb::RUNNING) return false;
+  // A running task may still have the error from before it became healthy.
+  return state == pb::STARTING ? kUnhealthyMarker.IsIn(error)
+                               : kClosedPortMarker.IsIn(error) || kKeptMarker.IsIn(error);
+}
+
+std::string PortsText(const Ports& ports) {
+  std::string out;
+  for (const std::uint16_t port : ports) out += (out.empty() ? "" : ", ") + std::to_string(port);
+  return out;
+}
+
+Ports ParsePorts(std::string_view text) {
+  Ports out;
+  for (const auto word : std::views::split(text, std::string_view(", "))) {
+    std::uint16_t port = 0;
+    if (std::from_chars(word.data(), word.data() + word.size(), port).ec == std::errc())
+      out.insert(port);
+  }
+  return out;
+}
+
+Ports IdlePortsOf(std::string_view message) {
+  if (!kIdlePortsMarker.IsIn(message)) return {};
+  return ParsePorts(message.substr(kIdlePortsMarker.text.size()));
 }
 
 bool EndedInReboot(const Task& task) {

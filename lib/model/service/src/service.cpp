@@ -48,7 +48,14 @@ const std::string& Workload::deployed_stack() const {
 Restart Workload::restart() const {
   Restart out = RestartOf(*task_);
   out.may_complete = Value(option::kMayComplete);
+  out.runs_once = out.when == Restart::When::kAlways && Value(option::kRunOnce);
   return out;
+}
+
+bool Workload::KeepsUnhealthyTask(bool is_last_attempt) const {
+  const Restart policy = restart();
+  return Value(option::kMayStartUnhealthy) &&
+         (policy.never() || policy.runs_once || is_last_attempt);
 }
 
 std::optional<Mount> Workload::MountAt(std::string_view target) const {
@@ -159,6 +166,15 @@ bool Service::IsPerNode() const {
 bool Service::HasHostPort() const {
   return std::ranges::contains(spec_->endpoint().ports(), pb::PortConfig::HOST,
                                &pb::PortConfig::publish_mode);
+}
+
+bool Service::HasVisitors() const {
+  return !spec_->endpoint().ports().empty() || !Value(option::kDomain).empty();
+}
+
+bool Service::HoldsSomethingAlone() const {
+  return !DataAllowsTwoTasks() || HasHostPort() || !Value(option::kDevices).empty() ||
+         !Value(option::kGpus).empty();
 }
 
 bool Service::MovesWithoutGap() const {

@@ -15,9 +15,11 @@ namespace swarm::conditions {
 
 // lib/model/slots explains these.
 enum class SlotNote : std::uint8_t {
-  kStandbyFor,  // the ID of the task that is kept on a silent node
-  kNeedsEndOf,  // the ID of the predecessor whose ports, reservations or volumes the task needs
-  kHostname,    // inherited from the slot's first task
+  kStandbyFor,   // the ID of the task that is kept on a silent node
+  kNeedsEndOf,   // the ID of the predecessor whose ports, reservations or volumes the task needs
+  kHostname,     // inherited from the slot's first task
+  kAwaitsPorts,  // the ports on which it must listen before it takes over, as from PortsText
+  kLastAttempt,  // the restart policy allows no task after this one
 };
 
 // Return "" if the task has no such note.

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -22,10 +23,13 @@ enum class TaskReason : std::uint8_t {
   // running task describe a current problem; usually it is left over from a retried operation.
   kExecutorMissing,
   kReboot,  // see EndedInReboot in reboot.h
-  // It does not listen on the port of its domain. After a timeout, the error says so too.
+  // It does not listen on the port of its domain, or on a port that its predecessor served. After
+  // a timeout, the error says so too.
   kClosedPort,
+  kIdlePorts,  // it does not listen on some published ports, which is no fault
   // In the status's error:
   kUnhealthySinceStart,  // it was never healthy, but its service lets it keep running
+  kUnhealthyButKept,     // it keeps running, because its restart policy allows no replacement
   kStatusTooLarge,
   kNoNode,
   kOutOfMemory,  // see OutOfMemoryError
@@ -41,6 +45,13 @@ TaskReason ReasonOfError(std::string_view error);
 bool AwaitsPort(pb::TaskState state, std::string_view message);
 // Whether the task is alive but not ready. Such a task makes its service count as failing.
 bool IsUnready(pb::TaskState state, std::string_view error);
+
+using Ports = std::set<std::uint16_t>;
+// Returns a text such as "80, 443".
+std::string PortsText(const Ports& ports);
+Ports ParsePorts(std::string_view text);
+// Returns the ports that follow the marker of kIdlePorts, and none for any other message.
+Ports IdlePortsOf(std::string_view message);
 
 struct Exit {
   int code = 0;

@@ -11,6 +11,9 @@ namespace swarm::model {
 
 inline constexpr std::chrono::seconds kDefaultGrace(10);
 inline constexpr std::chrono::seconds kDefaultRestartDelay(5);
+// How long an update waits for a task that was never healthy before it rolls back by itself. It
+// equals the time that `stack deploy` waits by default.
+inline constexpr std::chrono::minutes kTimeToBecomeHealthy(10);
 
 // The restart policy with its defaults. Each user counts the restarts in its own history.
 struct Restart {
@@ -21,9 +24,12 @@ struct Restart {
   std::uint64_t max_attempts = 0;  // 0 means no limit
   Duration window{};               // 0 means that attempts never expire
   bool may_complete = false;       // the option swarm.may-complete
+  bool runs_once = false;          // the option swarm.run-once
 
-  // Whether a task that has ended in this state is restarted, if attempts are left.
-  bool Follows(pb::TaskState end) const {
+  // Whether a task that has ended in this state is restarted, if attempts are left. `has_exited`
+  // says that its command has ended with an exit code, and was not lost or kept from starting.
+  bool Follows(pb::TaskState end, bool has_exited = false) const {
+    if (runs_once && has_exited) return false;
     if (end == pb::COMPLETE) return when == When::kAlways && !may_complete;
     return when != When::kNever;
   }
@@ -34,10 +40,10 @@ struct Restart {
   }
   bool never() const { return when == When::kNever; }
   // Whether the policy may leave a failed task without a successor.
-  bool limited() const { return never() || max_attempts > 0; }
+  bool limited() const { return never() || runs_once || max_attempts > 0; }
 };
 
-// This reads no labels, so `may_complete` is false. Prefer Workload::restart().
+// This reads no labels, so `may_complete` and `runs_once` are false. Prefer Workload::restart().
 Restart RestartOf(const pb::TaskSpec& task);
 
 // Returns how long a task has between the stop signal and SIGKILL.

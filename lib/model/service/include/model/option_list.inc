@@ -73,10 +73,25 @@ SWARM_OPTION(kMayComplete, bool, .key = "swarm.may-complete", .by_default = "fal
     .when_removed = "the restart policy also applies to exit code 0"},
     .sentence = "A task that exits with 0 [is done](stacks.md#services-that-exit), whatever the "
                 "restart policy says.")
+SWARM_OPTION(kRunOnce, bool, .key = "swarm.run-once", .by_default = "false",
+    .derived = {.compose_key = "restart", .when_set = "a task that fails is not restarted",
+    .when_removed = "a task that fails is restarted"},
+    .sentence = "A task that exits with an error [stays stopped](stacks.md#services-that-exit).")
 SWARM_OPTION(kMayStartUnhealthy, bool, .key = "swarm.may-start-unhealthy", .by_default = "false",
+    .derived = {.compose_key = "healthcheck",
+    .when_set = "a failing check stops no task that is still starting or cannot be replaced",
+    .when_removed = "a failing check stops any task"},
+    .sentence = "An [unhealthy task](orchestration.md#health-checks) keeps running if it was never "
+                "healthy, or may not be replaced.")
+SWARM_OPTION(kAwaitPorts, bool, .key = "swarm.await-ports", .by_default = "false",
+    .derived = {.compose_key = "ports",
+    .when_set = "a new task gets requests once it accepts connections",
+    .when_removed = "a new task gets requests once it is healthy or has started"},
+    .sentence = "A new task [takes over](orchestration.md#rolling-updates) once it listens.")
+SWARM_OPTION(kStopFirstWithData, bool, .key = "swarm.stop-first-with-data", .by_default = "false",
     .derived = {.hidden = true},
-    .sentence = "A new task that [was never healthy](orchestration.md#health-checks) is not "
-                "replaced.")
+    .sentence = "A task that writes data [stops first](orchestration.md#rolling-updates), whatever "
+                "the update order says.")
 SWARM_OPTION(kCheckPorts, bool, .key = "swarm.check-ports", .replaces_tasks = true,
     .by_default = "true",
     .sentence = "Nodes [check the ports of its "
@@ -207,7 +222,7 @@ SWARM_OPTION(kScheduleMissed, Missed, .key = "swarm.schedule.missed", .plugin = 
     .choices = "skip once",
     .sentence = "This happens to runs that were missed without a leader.")
 SWARM_OPTION(kScheduleOnDeploy, bool, .key = "swarm.schedule.on-deploy", .plugin = "schedules",
-    .by_default = "true",
+    .by_default = "false",
     .sentence = "A job also runs when it is created or changed.")
 SWARM_OPTION(kRebalance, bool, .key = "swarm.rebalance", .plugin = "rebalancer",
     .sentence = "Tasks may be moved to even out the nodes.")

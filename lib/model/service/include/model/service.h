@@ -65,6 +65,8 @@ class Workload {
   bool RunsOnlyOnSchedule() const { return IsScheduledJob() && !Value(option::kScheduleOnDeploy); }
 
   Restart restart() const;
+  // Whether a task that has become unhealthy keeps running, because no other would follow it.
+  bool KeepsUnhealthyTask(bool is_last_attempt) const;
   Duration grace() const { return GraceOf(container()); }
 
   std::vector<Mount> Mounts() const { return MountsOf(container()); }
@@ -139,8 +141,12 @@ class Service : public Workload {
   // Whether a drain starts the replacement of the last serving replica first. A service with one
   // replica may rely on never running twice.
   bool KeepsLastReplica() const { return spec_->replicated().replicas() > 1 && MayOverlap(); }
-  // Whether a task that moves to its project's node starts there first. No user has asked for that
-  // move, so it must cause no downtime.
+  // Whether it has a published port or a domain.
+  bool HasVisitors() const;
+  // Whether a task holds something that its successor needs: data, a port or a device of its node,
+  // a fixed address, or a shared namespace.
+  bool HoldsSomethingAlone() const;
+  // Whether the single task of a project's service starts on its new node first if it is moved.
   bool MovesWithoutGap() const;
 
   // Whether the options that nodes act on are equal. If not, the tasks must be replaced.
