@@ -262,10 +262,11 @@ TEST_F(GuardsTest, NoViewPrintsALoginAndUpdatesKeepIt) {
   Answer("CreateNetwork", pb::CreateNetworkResponse());
   Answer("UpdateService", pb::UpdateServiceResponse());
   files_["/c.yaml"] = "services: {web: {image: i}}";
-  for (const CommandLine& line : std::vector<CommandLine>{{"service", "update", "x", "--force"},
-                                                          {"service", "scale", "x=2"},
-                                                          {"service", "rollback", "x"},
-                                                          {"stack", "deploy", "-c/c.yaml", "s"}}) {
+  for (const CommandLine& line :
+       std::vector<CommandLine>{{"service", "update", "x", "--force"},
+                                {"service", "scale", "x=2"},
+                                {"service", "rollback", "x"},
+                                {"stack", "deploy", "-c/c.yaml", "s", "-d"}}) {
     manager_->requests.clear();
     EXPECT_EQ(Run(line).exit_code, 0) << Join(line, " ");
     EXPECT_THAT(manager_->requests["UpdateService"], HasSubstr("LOGIN")) << Join(line, " ");

@@ -666,7 +666,7 @@ TEST_F(OutputTest, DeployLeavesOutOnlyADefaultNetworkThatNobodyNeeds) {
   };
   const auto networks_after = [this](const std::string& file, const std::string& warning) {
     files_["/c.yaml"] = file;
-    const Outcome outcome = Run({"stack", "deploy", "-c", "/c.yaml", "s", "--no-validate"});
+    const Outcome outcome = Run({"stack", "deploy", "-c", "/c.yaml", "s", "--no-validate", "-d"});
     EXPECT_EQ(outcome.exit_code, 0);
     EXPECT_NE(outcome.err.find(warning), std::string::npos) << outcome.err;
     return Request<pb::CreateServiceRequest>("CreateService").spec().task().networks_size();

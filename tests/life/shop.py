@@ -141,7 +141,7 @@ class Shop:
             "services": services, "networks": {"front": {}, "back": {}}, "volumes": {"data": {}},
             "secrets": {"word": {"file": f"word-{file.secret}"}}}))
         flags = ["--resolve-image", "always"] if image == "flag" else []
-        return ["stack", "deploy", "-c", f"shop-{number}.yaml", *flags, "shop"]
+        return ["stack", "deploy", "-c", f"shop-{number}.yaml", "--wait=false", *flags, "shop"]
 
     def edit_migration(self, seconds: int, with_database: bool) -> None:
         """A shared `env_file` would change the database together with the migration."""
@@ -170,7 +170,7 @@ class Shop:
 
     def deploy_beside(self, stack: str, services: Json, **objects: Json) -> None:
         Path(stack + ".yaml").write_text(json.dumps({"services": services, **objects}))
-        self.cluster.must(f"stack deploy -c {stack}.yaml {stack}")
+        self.cluster.must(f"stack deploy --detach -c {stack}.yaml {stack}")
 
     def releases(self) -> list[Json]:
         words = "stack history shop --format json".split()

@@ -100,7 +100,7 @@ class User:
     def deploy(self, how, flags):
         self.has_deployed = True
         self.prepare_folders()
-        words = ["stack", "deploy", "-c", "compose.yaml", *flags, self.project.stack]
+        words = ["stack", "deploy", "-c", "compose.yaml", "--wait=false", *flags, self.project.stack]
         if how == "laptop":
             printed = self.plan = self.deploy_from_laptop(words)
         elif how.startswith("docker"):

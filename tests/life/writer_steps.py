@@ -47,7 +47,7 @@ def deploy_server(life: Life, node: Node, folder: str, client: str) -> str:
         user.on_manager("docker", "--config", user.folder, "-H", "unix:///run/swarmd-docker.sock",
                         "stack", "deploy", "-c", str(file), "--resolve-image", "never", stack)
     else:
-        user.outcome(manager.attempt("stack", "deploy", "-c", str(file), stack))
+        user.outcome(manager.attempt("stack", "deploy", "-d", "-c", str(file), stack))
     user.check()
     return stack
 

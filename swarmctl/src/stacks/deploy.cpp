@@ -40,11 +40,11 @@ namespace swarm::ctl {
 namespace {
 
 Result<bool> WantsToWait(Invocation& run) {
-  const bool detach = run.flags.Bool("detach") || (run.flags.Given("wait") && !ShallWait(run));
+  const bool detach = run.flags.Bool("detach");
   if (detach && ShallWait(run)) return run.Misused("--detach and --wait exclude each other");
   if (detach && run.flags.Bool("atomic"))
     return run.Misused("--detach and --atomic exclude each other");
-  return !detach;
+  return run.flags.Bool("atomic") || (run.flags.Given("wait") ? ShallWait(run) : !detach);
 }
 
 // Fails if the user's grant does not cover the stack. The leader would refuse each object of such a

@@ -139,7 +139,7 @@ Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::Re
 }
 
 Result<bool> ReleaseRun::Watch(const std::string& id) {
-  const auto end = WatchRollout(run_, stack_, id, /*detach=*/!wait_ && target_ == 0);
+  const auto end = WatchRollout(run_, stack_, id, target_ == 0 && run_.flags.Bool("detach"));
   if (!end.ok() && (IsUnanswered(end.status()) || end.status().cause() == Cause::kNoLeader)) {
     const bool may_undo =
         end.status().code() == Code::kCancelled && target_ == 0 && begun_->created();

@@ -61,7 +61,7 @@ class GrantsTest : public testing::Test {
                const std::string& key = "one") const {
     WriteText(files_ / "compose.yaml", yaml);
     WriteText(files_ / "key", key);
-    return {"stack", "deploy", "-c", files_ / "compose.yaml", stack};
+    return {"stack", "deploy", "--wait=false", "-c", files_ / "compose.yaml", stack};
   }
 
   void ExpectGrantCannotActAsNode(const std::string& grant, const std::string& address) const {

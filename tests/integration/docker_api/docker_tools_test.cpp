@@ -95,7 +95,7 @@ TEST_F(DockerToolsTest, OutputOfComposeConfigDeploysAsAStack) {
 
 TEST_F(DockerToolsTest, PrometheusFindsServicesTasksAndNodes) {
   const std::string shop = SourceDirectory() + "/tests/integration/docker_api/stacks/shop.yaml";
-  ASSERT_EQ(manager_.Ctl({"stack", "deploy", "-c", shop, "shop"}).code, 0);
+  ASSERT_EQ(manager_.Ctl({"stack", "deploy", "-d", "-c", shop, "shop"}).code, 0);
   const TemporaryFolder folder;
   std::string settings = "scrape_configs:\n";
   for (const char* role : {"services", "tasks", "nodes"}) {

@@ -87,7 +87,7 @@ TEST_F(StacksTest, DockerAndSwarmctlDeployTheSameServices) {
     manager_.GoodDocker({"stack", "deploy", "-c", path, "one"});
     const Json theirs = Services();
     const std::set<std::string> tasks = Tasks();
-    manager_.GoodCtl({"stack", "deploy", "--resolve-image=never", "-c", path, "one"});
+    manager_.GoodCtl({"stack", "deploy", "-d", "--resolve-image=never", "-c", path, "one"});
     // Only swarmctl gives a service without `deploy` the labels for Compose's behaviour.
     Json redeployed = Services();
     for (Json& spec : redeployed) {
@@ -98,7 +98,7 @@ TEST_F(StacksTest, DockerAndSwarmctlDeployTheSameServices) {
     EXPECT_EQ(Tasks(), tasks);
     EXPECT_THAT(manager_.GoodCtl({"stack", "rm", "one"}), HasSubstr("service one_"));
 
-    manager_.GoodCtl({"stack", "deploy", "--resolve-image=never", "-c", path, "two"});
+    manager_.GoodCtl({"stack", "deploy", "-d", "--resolve-image=never", "-c", path, "two"});
     const std::set<std::string> ours = Tasks();
     manager_.GoodDocker({"stack", "deploy", "-c", path, "two"});
     EXPECT_EQ(Tasks(), ours);
@@ -132,7 +132,7 @@ TEST_F(StacksTest, DockersClientDeploysChangedSecrets) {
   EXPECT_EQ(Services()["shop_db"]["task"]["container"]["secrets"][0]["secret_name"], second);
   EXPECT_EQ(deploy("first"), "shop_pw");
   // Both clients produce the same spec.
-  EXPECT_THAT(manager_.GoodCtl({"stack", "deploy", "--resolve-image=never", "-c",
+  EXPECT_THAT(manager_.GoodCtl({"stack", "deploy", "-d", "--resolve-image=never", "-c",
                                 folder / "compose.yaml", "shop"}),
               HasSubstr("service shop_db unchanged"));
   manager_.GoodDocker({"stack", "rm", "shop"});

@@ -84,7 +84,7 @@ class ComparedNode {
     WriteText(folder_ / "compose.yaml", compose);
     WriteText(folder_ / ".env", "STATE=" + state_);
     const Finished deployed = node_->Ctl(
-        {"stack", "deploy", "--resolve-image=never", "-c", folder_ / "compose.yaml", "rows"});
+        {"stack", "deploy", "-d", "--resolve-image=never", "-c", folder_ / "compose.yaml", "rows"});
     ASSERT_EQ(deployed.code, 0) << deployed.err;
   }
 

@@ -26,7 +26,7 @@ class IncidentRig(NamespaceCluster):
     def deploy(self, stack, services, *flags):
         file = {"services": services, "volumes": {"data": {}}}
         Path("compose.yaml").write_text(json.dumps(file).replace("$", "$$"))
-        return self.ctl("stack", "deploy", stack, "--resolve-image", "never", *flags)
+        return self.ctl("stack", "deploy", stack, "--resolve-image", "never", "--wait=false", *flags)
 
     def grant(self, name, stack, *flags):
         self.ctl("access", "grant", name, "--role", "deployer", "--stack", stack, "--out", name, *flags)

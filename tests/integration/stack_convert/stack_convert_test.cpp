@@ -197,7 +197,7 @@ TEST(StackConvertTest, BothClientsWriteTheSameServices) {
     return out;
   };
   // The simulated node lacks the network `host`.
-  const Words deploy = {"stack", "deploy", "--no-validate", "-c", file, "s"};
+  const Words deploy = {"stack", "deploy", "-d", "--no-validate", "-c", file, "s"};
   node.GoodCtl(deploy);
   const nlohmann::json ours = written();
   node.GoodDocker({"stack", "deploy", "--resolve-image", "never", "-c", file, "s"});

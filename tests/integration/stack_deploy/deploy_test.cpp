@@ -26,7 +26,8 @@ class StackDeployTest : public testing::Test {
 
   Words Command(const std::string& file) {
     WriteText(folder_ / "c.yaml", file);
-    return {"stack", "deploy", "--resolve-image=never", "-c", folder_ / "c.yaml", "s"};
+    return {"stack", "deploy", "--wait=false", "--resolve-image=never", "-c", folder_ / "c.yaml",
+            "s"};
   }
   Finished Deploy(const std::string& file, const Words& flags = {}) {
     return manager_.Ctl(Command(file) + flags);

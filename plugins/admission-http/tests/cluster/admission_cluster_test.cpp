@@ -88,7 +88,8 @@ server.serve_forever())";
 
   Words Deployment(const std::string& image) {
     WriteText(files_ / "compose.yaml", "services: {web: {image: '" + image + "'}}");
-    return {"stack", "deploy", "-c", files_ / "compose.yaml", "--resolve-image", "never", "shop"};
+    return {"stack",           "deploy", "--wait=false", "-c", files_ / "compose.yaml",
+            "--resolve-image", "never",  "shop"};
   }
 
   void ExpectRuleAt(TestNode& node) {

@@ -33,7 +33,7 @@ services:
 """)
 
     def deploy(self, *flags, code=0):
-        return self.ctl("stack", "deploy", "shop", "--resolve-image", "never", *flags, code=code)
+        return self.ctl("stack", "deploy", "shop", "--resolve-image=never", "--wait=false", *flags, code=code)
 
     def history(self):
         return self.ctl("stack", "history", "shop", "--format",

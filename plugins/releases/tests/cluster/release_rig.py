@@ -28,7 +28,7 @@ class ReleaseRig(NamespaceCluster):
 
     def write(self, name, services):
         Path(f"{name}.json").write_text(json.dumps({"services": services}))
-        return ["stack", "deploy", "-c", f"{name}.json", "--resolve-image", "never"]
+        return ["stack", "deploy", "-c", f"{name}.json", "--resolve-image", "never", "--wait=false"]
 
     def site(self, version, fault="", held=False):
         """Returns the command that deploys it."""

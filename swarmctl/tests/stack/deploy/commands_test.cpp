@@ -44,7 +44,7 @@ class StackCommandTest : public CommandTest {
 
   Outcome Deploy(const std::string& file, std::vector<std::string> flags = {}) {
     files_["/c.yaml"] = file;
-    flags.insert(flags.begin(), {"stack", "deploy", "-c", "/c.yaml", "s"});
+    flags.insert(flags.begin(), {"stack", "deploy", "-c", "/c.yaml", "s", "--wait=false"});
     written_.clear();
     return Run(std::move(flags));
   }
