@@ -1,5 +1,5 @@
 # The stack that ./quickstart deploys. For each request, `web` asks the service `api` by its name.
-#   swarmctl stack deploy -c config/quickstart.yaml demo --wait
+#   swarmctl stack deploy -c config/quickstart.yaml demo
 services:
   web:
     image: busybox:latest

@@ -41,7 +41,7 @@ Command CompiledCommands(const std::string& program) {
   root.about =
       "To get started:\n"
       "  swarmctl init ssh://root@m1        # create a cluster on the machine m1\n"
-      "  swarmctl stack deploy shop --wait  # deploy compose.yaml as the stack shop\n"
+      "  swarmctl stack deploy shop         # deploy compose.yaml as the stack shop\n"
       "  swarmctl status                    # see whether anything is wrong";
   root.sections = {
       {"Application Commands",

@@ -72,7 +72,7 @@ constexpr std::pair<std::string_view, std::string_view> kExamples[] = {
     {"service update",
      "swarmctl service update web --env-add MODE=fast --memory-limit 1GiB --wait"},
     {"stack deploy", "swarmctl stack deploy shop --dry-run"},
-    {"stack deploy", "swarmctl stack deploy shop --wait"},
+    {"stack deploy", "swarmctl stack deploy shop"},
     {"stack deploy", "swarmctl stack deploy shop --atomic --timeout 5m"},
     {"stack history", "swarmctl stack history shop"},
     {"stack logs",

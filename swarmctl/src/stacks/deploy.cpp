@@ -44,7 +44,8 @@ Result<bool> WantsToWait(Invocation& run) {
   if (detach && ShallWait(run)) return run.Misused("--detach and --wait exclude each other");
   if (detach && run.flags.Bool("atomic"))
     return run.Misused("--detach and --atomic exclude each other");
-  return run.flags.Bool("atomic") || (run.flags.Given("wait") ? ShallWait(run) : !detach);
+  if (run.flags.Given("detach")) return !detach;
+  return run.flags.Bool("atomic") || !run.flags.Given("wait") || ShallWait(run);
 }
 
 // Fails if the user's grant does not cover the stack. The leader would refuse each object of such a

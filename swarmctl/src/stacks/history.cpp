@@ -83,7 +83,7 @@ Status WatchStack(Invocation& run) {
       !end.ok() && code != Code::kNotFound && code != Code::kPermissionDenied)
     return end.status();
   // Fall back to polling the history. Only the history has the outcome of a release that was
-  // deployed without --wait, or that a swarmctl runs instead of the leader.
+  // deployed without waiting, or that a swarmctl runs instead of the leader.
   SWARM_ASSIGN_OR_RETURN(const Releases releases, HistoryOf(run.client, stack));
   Release newest = *releases.rbegin();
   Pacer pacer(run, "the release of stack");

@@ -113,7 +113,7 @@ TEST_F(StackDeployTest, AMigrationRunsUntilItHasSucceededOnce) {
 TEST_F(StackDeployTest, PortsAreHandedOver) {
   Good(Deploy("services: {old: {image: 'i:1', ports: ['8080:80']}}"));
   EXPECT_THAT(
-      Good(Deploy("services: {b: {image: 'i:1', ports: ['8080:80']}}", {"--prune"})),
+      Good(Deploy("services: {b: {image: 'i:1', ports: ['8080:80']}}")),
       testing::StartsWith(
           "service s_old removed\nservice s_b created\nservice s_b is published on port 8080"));
   EXPECT_THAT(

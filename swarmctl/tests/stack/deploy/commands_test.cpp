@@ -432,6 +432,44 @@ TEST_F(StackCommandTest, DetachIsTheOppositeOfWait) {
   EXPECT_THAT(Deploy(file, {"--detach", "--wait"}).err, HasSubstr("exclude each other"));
 }
 
+TEST_F(StackCommandTest, ADeploymentWaitsForTenMinutesByDefault) {
+  states_["s_a"] = pb::PENDING;
+  files_["/c.yaml"] = "services: {a: {image: i}}";
+  const Outcome outcome = Run({"stack", "deploy", "-c", "/c.yaml", "s"});
+  EXPECT_EQ(outcome.exit_code, kFailure);
+  EXPECT_THAT(outcome.err, AllOf(HasSubstr("service s_a is not ready yet"),
+                                 HasSubstr("give a longer one with --timeout")));
+  EXPECT_EQ(std::chrono::floor<std::chrono::minutes>(steady_.time_since_epoch()).count(), 10);
+}
+
+TEST_F(StackCommandTest, OnlyAServiceThatWasDeletedFromItsFileIsRemoved) {
+  Answer("RemoveService", pb::RemoveServiceResponse());
+  files_["/debug.yaml"] = "services: {debug: {image: i}}";
+  const std::string kept = "services: {web: {image: i}, tool: {image: i, profiles: [p]}";
+  Deploy(kept + ", admin: {image: i}}", {"-c", "/debug.yaml", "--profile", "p"});
+  EXPECT_EQ(Deploy(kept + "}", {"--dry-run"}).out,
+            "service s_web unchanged\nservice s_admin would be removed\n"
+            "service s_debug is not in the files, and stays without --prune\n"
+            "service s_tool is not in the files, and stays without --prune\n");
+  EXPECT_THAT(Deploy(kept + "}").out, HasSubstr("service s_admin removed"));
+  EXPECT_EQ(manager_->calls["RemoveService"], 1);
+}
+
+TEST_F(StackCommandTest, TheFilesOfAnotherProjectRemoveNothing) {
+  Deploy("services: {web: {image: shop}}");
+  EXPECT_THAT(Deploy("services: {wiki: {image: wiki}}").err,
+              HasSubstr("share no service and no image with stack s, and would remove s_web"));
+  EXPECT_THAT(written_, IsEmpty());
+  EXPECT_THAT(Deploy("services: {renamed: {image: shop}}", {"--dry-run"}).out,
+              HasSubstr("service s_web would be removed"));
+}
+
+TEST_F(StackCommandTest, ARenamedFileChangesNoService) {
+  Deploy("services: {a: {image: i}}");
+  files_["/new.yaml"] = files_["/c.yaml"];
+  EXPECT_EQ(Run({"stack", "deploy", "-c", "/new.yaml", "s", "-d"}).out, "service s_a unchanged\n");
+}
+
 TEST_F(StackCommandTest, ManyServicesAreWaitedForTogether) {
   std::string file = "services:\n";
   for (int i = 0; i < 500; ++i) file += "  s" + std::to_string(i) + ": {image: i}\n";
