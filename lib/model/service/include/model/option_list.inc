@@ -122,6 +122,11 @@ SWARM_OPTION(kLendsVolumes, bool, .key = "swarm.lends-volumes", .places = kConta
 SWARM_OPTION(kRestartsWith, std::string_view, .key = "swarm.restarts-with",
     .derived = {.compose_key = "depends_on.restart"}, .example = "`shop_db,shop_cache`",
     .sentence = "`service restart` of one of these services [restarts it too](stacks.md#order).")
+SWARM_OPTION(kPull, bool, .key = "swarm.pull", .inherited = true, .by_default = "true",
+    .derived = {.compose_key = "pull_policy", .when_set = "no registry is asked for its tag",
+    .when_removed = "its tag may be pulled"},
+    .sentence = "Nodes may [ask a registry](images.md#how-image-names-are-resolved) for the "
+                "image's tag.")
 
 // Domains
 SWARM_OPTION(kDomain, std::string_view, .key = "swarm.domain", .places = kService | kContainer,
@@ -290,6 +295,10 @@ SWARM_OPTION(kExecutorMigrated, std::string_view, .key = "swarm.executor.migrate
     .may_be_empty = true,
     .sentence = "marks a `swarm.executor` that [the migration](compatibility.md#data) has "
                 "written, so that deployments keep it")
+SWARM_OPTION(kImageRenewal, std::string_view, .key = "swarm.image-renewal", .written = true,
+    .derived = {.hidden = true},
+    .sentence = "when the service last asked for [its tag's newest "
+                "image](images.md#how-image-names-are-resolved), and from where")
 SWARM_OPTION(kImageUpdatesTried, std::string_view, .key = "swarm.image-updates.tried",
     .written = true,
     .sentence = "the digest that [image updates](images.md#automatic-image-updates) skip")
