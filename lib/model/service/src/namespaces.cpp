@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "model/networking.h"
 
 namespace swarm::model {
 namespace {
@@ -115,7 +116,8 @@ Status CheckNamespaces(const Service& service) {
   }
   const bool overlaps = spec.update().order() == pb::UpdateConfig::START_FIRST ||
                         spec.rollback().order() == pb::UpdateConfig::START_FIRST;
-  if (!overlaps || AllowsOverlap(service)) return {};
+  if (!overlaps || AllowsOverlap(service) || HasFixedAddress(service))
+    return CheckFixedAddresses(service);
   return NamespaceError(service,
                         service.Has(option::kShares) ? option::kShares : option::kJoinNetwork,
                         "two tasks of a slot cannot have the namespace at once; use the order "
@@ -123,7 +125,8 @@ Status CheckNamespaces(const Service& service) {
 }
 
 bool AllowsOverlap(const Workload& service) {
-  return !service.Has(option::kShares) && !Joins(service, Namespace::kNetwork);
+  return !service.Has(option::kShares) && !Joins(service, Namespace::kNetwork) &&
+         !HasFixedAddress(service);
 }
 
 }  // namespace swarm::model

@@ -48,6 +48,11 @@ SWARM_OPTION(kContainerName, std::string_view, .key = "swarm.container-name", .p
 SWARM_OPTION(kExpose, std::string_view, .key = "swarm.expose", .places = kContainer,
     .derived = {.compose_key = "expose"}, .example = "`80,53/udp,9000-9010`",
     .sentence = "Docker's socket lists these ports as exposed.")
+SWARM_OPTION(kGatewayNetwork, std::string_view, .key = "swarm.gateway-network",
+    .places = kContainer, .inherited = true, .executors = "any",
+    .derived = {.compose_key = "networks", .when_set = "the default route leads through {}",
+    .when_removed = "no gw_priority"}, .example = "a network's name",
+    .sentence = "The default route leads through this network.")
 // See model/namespaces.h.
 SWARM_OPTION(kShares, std::string_view, .key = "swarm.shares", .places = kService | kContainer,
     .replaces_tasks = true, .executors = "oci docker", .derived = {.compose_key = "sidecars",
@@ -319,6 +324,11 @@ SWARM_OPTION(kProjectFile, std::string_view, .key = "swarm.project-file", .place
 SWARM_OPTION(kVersionOf, std::string_view, .key = "swarm.version-of", .places = kPayload,
     .written = true, .may_be_empty = true,
     .sentence = "its name in the stack")
+// Plans ignore the alias with the service's key, so they would miss this change without a label.
+SWARM_OPTION(kWithoutAlias, std::string_view, .key = "swarm.without-alias", .places = kContainer,
+    .written = true, .derived = {.compose_key = "networks.use_service_name_alias",
+    .when_set = "false on {}", .when_removed = "true"},
+    .sentence = "the networks on which the service's key is no alias")
 SWARM_OPTION(kNetworkOf, std::string_view, .key = "swarm.network-of", .places = kNetwork,
     .written = true,
     .sentence = "the name that it takes when its stack's services move to it")
