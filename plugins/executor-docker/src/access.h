@@ -33,7 +33,8 @@ struct RunningContainer {
 using ChannelPtr = std::unique_ptr<task_io::Channel>;
 
 // exec.cpp
-ChannelPtr ExecInContainer(RunningContainer container, ExecOptions options);
+ChannelPtr ExecInContainer(RunningContainer container, ExecOptions options,
+                           bool privileged = false);
 // Attaches to the main command of a container that has not started. `connected` is called once the
 // container may start.
 ChannelPtr AttachToContainer(RunningContainer container, std::shared_ptr<AttachedClient> client,

@@ -113,6 +113,15 @@ void DockerController::Exec(ExecOptions options, StreamOpened opened) noexcept {
       std::move(opened));
 }
 
+void DockerController::ExecPrivileged(ExecOptions options, StreamOpened opened) noexcept {
+  if (const Status valid = task_io::CheckExec(options); !valid.ok()) return opened(valid);
+  OpenStream(
+      [options = std::move(options)](RunningContainer container) {
+        return ExecInContainer(std::move(container), options, /*privileged=*/true);
+      },
+      std::move(opened));
+}
+
 void DockerController::Attach(TerminalSize size, StreamOpened opened) noexcept {
   Post([this, size, opened = std::move(opened)]() mutable {
     if (!model::Of(*task_).IsOneOff() || handle_->client) return opened(AwaitsNoClient());

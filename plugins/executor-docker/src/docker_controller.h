@@ -8,6 +8,7 @@
 #include "swarm/health_checks.h"
 #include "swarm/progress.h"
 #include "task_io/attachable.h"
+#include "task_io/privileged_exec.h"
 #include "task_io/restartable.h"
 #include "task_io/user_files.h"
 #include "task_output/removes_at_stop.h"
@@ -23,6 +24,7 @@ class DockerController final : public ControllerBase,
                                public TaskFiles,
                                public TaskPorts,
                                public task_io::Attachable,
+                               public task_io::PrivilegedExec,
                                public task_io::Restartable,
                                public task_io::UserFiles,
                                public UsageSource {
@@ -38,6 +40,7 @@ class DockerController final : public ControllerBase,
   void SetProgressHandler(Function<void(std::string)> report) noexcept override;
   void SetHealthExcuse(HealthExcuse is_excused) noexcept override;
   void Exec(ExecOptions options, StreamOpened opened) noexcept override;
+  void ExecPrivileged(ExecOptions options, StreamOpened opened) noexcept override;
   void Attach(TerminalSize size, StreamOpened opened) noexcept override;
   void StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept override;
   void ReadFiles(std::string path, StreamOpened opened) noexcept override;

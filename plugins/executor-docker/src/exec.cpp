@@ -179,8 +179,8 @@ Result<std::size_t> WriteInput(engine::RawCall& call, std::string_view data, Wai
 
 class ExecChannel final : public task_io::Channel {
  public:
-  ExecChannel(RunningContainer container, ExecOptions options)
-      : container_(std::move(container)), options_(std::move(options)) {}
+  ExecChannel(RunningContainer container, ExecOptions options, bool privileged = false)
+      : container_(std::move(container)), options_(std::move(options)), privileged_(privileged) {}
   ~ExecChannel() override {
     if (call_ && !exited_) KillCommand(container_, exec_, options_.user);
   }
@@ -245,6 +245,7 @@ class ExecChannel final : public task_io::Channel {
     body["Cmd"] = options_.command;
     body["Env"] = options_.env;
     body["Env"].push_back(ExecMarkerVariable(container_));
+    if (privileged_) body["Privileged"] = true;
     body["User"] = options_.user;
     body["WorkingDir"] = options_.working_dir;
     return engine::Request::PostJson(container_.Path("/exec"), body);
@@ -279,6 +280,7 @@ class ExecChannel final : public task_io::Channel {
 
   const RunningContainer container_;
   const ExecOptions options_;
+  const bool privileged_;
   PendingReply pending_;
   std::string exec_;  // the exec's path in the API
   std::unique_ptr<engine::RawCall> call_;
@@ -421,8 +423,8 @@ class RelayChannel final : public task_io::Channel {
 
 }  // namespace
 
-ChannelPtr ExecInContainer(RunningContainer container, ExecOptions options) {
-  return std::make_unique<ExecChannel>(std::move(container), std::move(options));
+ChannelPtr ExecInContainer(RunningContainer container, ExecOptions options, bool privileged) {
+  return std::make_unique<ExecChannel>(std::move(container), std::move(options), privileged);
 }
 
 ChannelPtr AttachToContainer(RunningContainer container, std::shared_ptr<AttachedClient> client,

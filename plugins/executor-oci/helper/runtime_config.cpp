@@ -134,7 +134,9 @@ std::string RuntimeConfig::Process(const supervisor::AccessRequest& command,
     std::erase(environment, "HOME=");
     environment.push_back("HOME=" + HomeOf(user.uid, paths_));
   }
-  std::string out = WithMember(plan_.container.process, "user", JsonUser(user));
+  const std::string& common =
+      command.privileged ? plan_.container.privileged_process : plan_.container.process;
+  std::string out = WithMember(common, "user", JsonUser(user));
   out = WithMember(out, "args", JsonList(arguments));
   out = WithMember(out, "env", JsonList(environment));
   out = WithMember(out, "cwd", JsonText(command.directory));

@@ -223,6 +223,11 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
     out.init = {kInitPath, "--"};
   }
   out.process = base::WriteJson(process);
+  if (labelled.privileged_hooks) {
+    for (json& set : process["capabilities"])
+      set = supervisor::CapabilityNames(rules.permissions.capabilities);
+    out.privileged_process = base::WriteJson(process);
+  }
 
   json section = LinuxSection(task, plan, privileged);
   section["cgroupsPath"] = "/" + rules.cgroup_parent + "/" + task.id() + rules.group_suffix;

@@ -71,6 +71,8 @@ std::string ExecuteCopy(const std::string& program, std::vector<std::string> wor
 // Starts the process and sends its descriptors. Returns an error message, or an empty string.
 std::string StartAccess(int connection, AccessRequest request, const Plan& plan, Workload& workload,
                         const std::string& copy_program, pid_t* process) {
+  if (request.privileged && plan.container.privileged_process.empty())
+    return "the task was started without privileged hooks";
   AccessPipe input;
   AccessPipe output;
   AccessPipe errors;

@@ -9,8 +9,9 @@
 namespace swarm::supervisor {
 namespace {
 
-constexpr std::string_view kMagic = "swarm-task plan 5\n";
+constexpr std::string_view kMagic = "swarm-task plan 6\n";
 constexpr std::string_view kAccessMagic = "swarm-task access 1\n";
+constexpr std::string_view kPrivilegedAccessMagic = "swarm-task privileged access 1\n";
 
 // Writer and Reader visit the same fields, so the encoding and the decoding cannot diverge.
 class Writer {
@@ -146,8 +147,8 @@ void Fields(Archive& a, T& m) {
 }
 template <class Archive, IsA<PlanContainer> T>
 void Fields(Archive& a, T& c) {
-  All(a, c.id, c.runtime, c.runtime_root, c.layers, c.config, c.process, c.mounts, c.init,
-      c.terminal);
+  All(a, c.id, c.runtime, c.runtime_root, c.layers, c.config, c.process, c.privileged_process,
+      c.mounts, c.init, c.terminal);
 }
 template <class Archive, IsA<Plan> T>
 void Fields(Archive& a, T& p) {
@@ -189,11 +190,14 @@ std::string EncodePlan(const Plan& plan) { return Encode(kMagic, plan); }
 std::optional<Plan> DecodePlan(std::string_view text) { return Decode<Plan>(kMagic, text); }
 
 std::string EncodeAccessRequest(const AccessRequest& request) {
-  return Encode(kAccessMagic, request);
+  return Encode(request.privileged ? kPrivilegedAccessMagic : kAccessMagic, request);
 }
 
 std::optional<AccessRequest> DecodeAccessRequest(std::string_view text) {
-  return Decode<AccessRequest>(kAccessMagic, text);
+  const bool privileged = text.starts_with(kPrivilegedAccessMagic);
+  auto request = Decode<AccessRequest>(privileged ? kPrivilegedAccessMagic : kAccessMagic, text);
+  if (request) request->privileged = privileged;
+  return request;
 }
 
 }  // namespace swarm::supervisor

@@ -24,11 +24,9 @@ AccessRequest CopyRequest(const char* operation, std::string path) {
   return request;
 }
 
-}  // namespace
-
-void ProcessController::Exec(ExecOptions options, StreamOpened opened) noexcept {
-  if (const Status valid = task_io::CheckExec(options); !valid.ok()) return opened(valid);
+AccessRequest ExecRequest(ExecOptions options, bool privileged) {
   AccessRequest request;
+  request.privileged = privileged;
   request.command = std::move(options.command);
   request.environment = std::move(options.env);
   request.user = std::move(options.user);
@@ -39,7 +37,19 @@ void ProcessController::Exec(ExecOptions options, StreamOpened opened) noexcept 
     request.rows = options.terminal->rows;
     request.columns = options.terminal->columns;
   }
-  OpenStream(std::move(request), std::move(opened));
+  return request;
+}
+
+}  // namespace
+
+void ProcessController::Exec(ExecOptions options, StreamOpened opened) noexcept {
+  if (const Status valid = task_io::CheckExec(options); !valid.ok()) return opened(valid);
+  OpenStream(ExecRequest(std::move(options), false), std::move(opened));
+}
+
+void ProcessController::ExecPrivileged(ExecOptions options, StreamOpened opened) noexcept {
+  if (const Status valid = task_io::CheckExec(options); !valid.ok()) return opened(valid);
+  OpenStream(ExecRequest(std::move(options), true), std::move(opened));
 }
 
 void ProcessController::Attach(TerminalSize size, StreamOpened opened) noexcept {

@@ -62,14 +62,19 @@ Status CheckPath(std::string_view path) {
   return {Code::kInvalidArgument, "a path must have 1 to 4095 bytes, and no NUL among them"};
 }
 
-std::string WithHealthOutput(std::string error, std::string_view health_output) {
-  std::string line = OneLine(health_output);
-  if (line.empty()) return error;
+std::string ShortLine(std::string_view output) {
+  std::string line = OneLine(output);
   const std::size_t length = gotext::CountRunes(line);
   if (length > kOutputHead + kOutputTail) {
     const std::size_t head = gotext::FirstRunes(line, kOutputHead).size();
     line.replace(head, gotext::FirstRunes(line, length - kOutputTail).size() - head, " ... ");
   }
+  return line;
+}
+
+std::string WithHealthOutput(std::string error, std::string_view health_output) {
+  const std::string line = ShortLine(health_output);
+  if (line.empty()) return error;
   return error.append("; the last health check said: ").append(line);
 }
 

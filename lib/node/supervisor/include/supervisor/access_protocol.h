@@ -47,6 +47,7 @@ struct AccessRequest {
   bool terminal = false;
   std::int64_t rows = 0;
   std::int64_t columns = 0;
+  bool privileged = false;  // supervisors of release 0.5.0 refuse such a request
 };
 
 std::string EncodeAccessRequest(const AccessRequest& request);

@@ -89,6 +89,7 @@ struct PlanContainer {
   std::vector<std::string> layers;   // the base layer first
   std::string config;                // without "process" and "mounts"
   std::string process;               // without "user", "args", "env", "cwd" and "terminal"
+  std::string privileged_process;    // `process` with all capabilities; empty unless hooks need it
   std::vector<RuntimeMount> mounts;  // in the order of mounting
   std::vector<std::string> init;     // arguments that precede the task's command
   bool terminal = false;

@@ -14,6 +14,7 @@
 #include "swarm/progress.h"
 #include "swarm/task_access.h"
 #include "task_io/attachable.h"
+#include "task_io/privileged_exec.h"
 #include "task_io/processes.h"
 #include "task_io/restartable.h"
 #include "task_io/user_files.h"
@@ -29,6 +30,7 @@ class ProcessController : public ControllerBase,
                           public TaskFiles,
                           public TaskPorts,
                           public task_io::Attachable,
+                          public task_io::PrivilegedExec,
                           public task_io::Restartable,
                           public task_io::TaskProcesses,
                           public task_io::UserFiles,
@@ -45,6 +47,7 @@ class ProcessController : public ControllerBase,
   std::string OutputPath() const noexcept override { return folder_.file("log"); }
   void SetProgressHandler(Function<void(std::string)> report) noexcept override;
   void Exec(ExecOptions options, StreamOpened opened) noexcept override;
+  void ExecPrivileged(ExecOptions options, StreamOpened opened) noexcept override;
   void Attach(TerminalSize size, StreamOpened opened) noexcept override;
   void StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept override;
   void ReadFiles(std::string path, StreamOpened opened) noexcept override;

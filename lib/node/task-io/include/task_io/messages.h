@@ -15,8 +15,9 @@ Status NotRunning();
 Status CheckExec(const ExecOptions& options);
 Status CheckPath(std::string_view path);
 
-// Appends the last health check's output to `error`, such as "exit code 1: no database". The result
-// is one line of valid text. A long output is cut in the middle.
+// Returns a command's output as one line of valid text. A long output is cut in the middle.
+std::string ShortLine(std::string_view output);
+// Appends the last health check's output to `error`, such as "exit code 1: no database".
 std::string WithHealthOutput(std::string error, std::string_view health_output);
 
 }  // namespace swarm::task_io
