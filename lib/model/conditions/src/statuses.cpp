@@ -42,6 +42,7 @@ constexpr Marker<TaskReason> kMessageMarkers[] = {
     {TaskReason::kRestartedLocally, "restarted "},
     {TaskReason::kExecutorMissing, "executor missing", MarkerPlace::kWhole},
     {TaskReason::kReboot, "node shut down", MarkerPlace::kWhole},
+    {TaskReason::kFollowsOwner, "its shared namespace has ended", MarkerPlace::kWhole},
 };
 constexpr Marker<TaskReason> kErrorMarkers[] = {
     kClosedPortMarker,

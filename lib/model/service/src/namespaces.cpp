@@ -81,6 +81,14 @@ bool HasSharedNetwork(const Workload& service) {
   return Joins(service, Namespace::kNetwork) || Shares(service, Namespace::kNetwork);
 }
 
+bool MayChangeNetwork(const Workload& service) {
+  return service.Value(option::kPrivileged) ||
+         std::ranges::any_of(service.container().capability_add(), [](const std::string& given) {
+           const std::string name = base::ToUpper(given);
+           return name.ends_with("NET_ADMIN") || name == "ALL";
+         });
+}
+
 // Names alone prove nothing: the stack "a" could name the service "a_b_c" of the stack "a_b".
 bool Offers(const Workload& owner, const Workload& joiner, Namespace kind) {
   return !owner.stack().empty() && owner.stack() == joiner.stack() &&

@@ -22,7 +22,8 @@ enum class TaskReason : std::uint8_t {
   // It runs, but its executor is no longer configured. Only with this reason does the error of a
   // running task describe a current problem; usually it is left over from a retried operation.
   kExecutorMissing,
-  kReboot,  // see EndedInReboot in reboot.h
+  kReboot,        // see EndedInReboot in reboot.h
+  kFollowsOwner,  // see MustFollowOwner in slots/sidecars.h
   // It does not listen on the port of its domain, or on a port that its predecessor served. After
   // a timeout, the error says so too.
   kClosedPort,

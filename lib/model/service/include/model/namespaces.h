@@ -34,6 +34,8 @@ bool HasSharedNetwork(const Workload& service);
 // Whether its namespaces allow two tasks of a slot at once. Two owners would each want the joiners,
 // and two tasks in one network namespace cannot bind the same port.
 bool AllowsOverlap(const Workload& service);
+// Whether its programs may add interfaces, routes and firewall rules, as those of a VPN do.
+bool MayChangeNetwork(const Workload& service);
 // The rule for access: `joiner` names `owner`, both are in one stack, and `owner` shares `kind`.
 bool Offers(const Workload& owner, const Workload& joiner, Namespace kind);
 // Whether a task in `slot` joins the owner's task in `owner_slot`. A job joins any.
