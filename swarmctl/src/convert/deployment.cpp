@@ -78,14 +78,17 @@ Status ConvertUpdate(const Fields& given, pb::UpdateConfig* out) {
   return Status::Ok();
 }
 
+// Keeps what `out` has for the keys that `policy` lacks.
 Status ConvertRestartPolicy(const Fields& policy, pb::RestartPolicy* out) {
-  auto condition = pb::RestartPolicy::ANY;
+  auto condition = out->condition();
   SWARM_RETURN_IF_ERROR(ReadWord(policy["condition"], pb::RestartPolicy::RestartCondition_Parse,
                                  "none, on-failure, any", &condition));
   out->set_condition(condition);
   if (policy["delay"]) *out->mutable_delay() = policy["delay"].duration();
   if (policy["window"]) *out->mutable_window() = policy["window"].duration();
-  out->set_max_attempts(static_cast<std::uint64_t>(policy["max_attempts"].integer()));
+  // The limit in `restart: on-failure:3` belongs to that condition.
+  if (policy["max_attempts"] || policy["condition"])
+    out->set_max_attempts(static_cast<std::uint64_t>(policy["max_attempts"].integer()));
   return Status::Ok();
 }
 
@@ -105,6 +108,43 @@ Status ConvertRestart(const Fields& restart, pb::RestartPolicy* out) {
         "restart must be no, always, unless-stopped, on-failure or on-failure:3, not " +
         restart.text());
   }
+  return Status::Ok();
+}
+
+// Whether the service is meant to keep running. Stack files for Swarm rarely have a restart policy,
+// because Swarm restarts every task, so the keys that are typical of them count too.
+bool ShowsSignsOfServer(const ServiceDraft& service) {
+  const Fields deploy = service.fields["deploy"];
+  const model::Service wanted = model::Of(service.out.spec);
+  return !service.fields["ports"].items().empty() || services::LooksLikeServer(wanted.spec()) ||
+         wanted.spec().replicated().replicas() > 1 || deploy["mode"] || deploy["placement"] ||
+         deploy["update_config"] || deploy["rollback_config"] || wanted.Has(option::kSchedule) ||
+         wanted.Has(option::kAutoscaleMax);
+}
+
+Status ConvertRestarts(ServiceDraft& service) {
+  const Fields restart = service.fields["restart"];
+  const Fields policy = service.fields["deploy"]["restart_policy"];
+  pb::TaskSpec& task = service.task();
+  if (!restart.text().empty()) {
+    SWARM_RETURN_IF_ERROR(ConvertRestart(restart, task.mutable_restart()));
+  } else if (policy) {
+    task.mutable_restart()->set_condition(pb::RestartPolicy::ANY);
+  }
+  if (policy) SWARM_RETURN_IF_ERROR(ConvertRestartPolicy(policy, task.mutable_restart()));
+
+  const model::Service wanted = model::Of(service.out.spec);
+  // As under cron, a failed run waits for its next time.
+  if (wanted.IsScheduledJob() && !task.has_restart())
+    task.mutable_restart()->set_condition(pb::RestartPolicy::NONE);
+  const bool always = task.has_restart() && wanted.restart().when == model::Restart::When::kAlways;
+  if (always || ShowsSignsOfServer(service) || wanted.Has(option::kMayComplete))
+    return Status::Ok();
+  // Labels say this instead of the policy `none`, with which the service would also stay stopped
+  // after a drain or a reboot.
+  option::kMayComplete.Set(service.labels(), "true");
+  if (!task.has_restart() && !wanted.Has(option::kRunOnce))
+    option::kRunOnce.Set(service.labels(), "true");
   return Status::Ok();
 }
 
@@ -194,20 +234,9 @@ Status ConvertDeployment(Conversion& /*all*/, ServiceDraft& service) {
   if (const Fields rollback = deploy["rollback_config"]) {
     SWARM_RETURN_IF_ERROR(ConvertUpdate(rollback, spec.mutable_rollback()));
   }
-  if (const Fields policy = deploy["restart_policy"]) {
-    SWARM_RETURN_IF_ERROR(ConvertRestartPolicy(policy, service.task().mutable_restart()));
-  } else if (const Fields restart = service.fields["restart"]; !restart.text().empty()) {
-    SWARM_RETURN_IF_ERROR(ConvertRestart(restart, service.task().mutable_restart()));
-  }
-  // Under Compose a service may exit for good, so give option::kMayComplete to the services that
-  // might do so. Skip a service with `deploy`: it is written for a swarm, where a task that exits
-  // counts as missing.
-  const bool always = !service.fields["restart"].text().empty() &&
-                      model::Of(spec).restart().when == model::Restart::When::kAlways;
-  const bool is_server =
-      !service.fields["ports"].items().empty() || services::LooksLikeServer(spec);
-  service.out.has_deploy = static_cast<bool>(deploy);
-  if (!deploy && !always && !is_server) option::kMayComplete.Set(service.labels(), "true");
+  service.out.has_update_order = !deploy["update_config"]["order"].text().empty();
+  service.out.has_rollback_order = !deploy["rollback_config"]["order"].text().empty();
+  SWARM_RETURN_IF_ERROR(ConvertRestarts(service));
   auto mode = pb::EndpointSpec::VIP;
   SWARM_RETURN_IF_ERROR(ReadWord(deploy["endpoint_mode"], pb::EndpointSpec::ResolutionMode_Parse,
                                  "vip, dnsrr", &mode));
@@ -220,6 +249,7 @@ void MakeJob(Conversion& all, ServiceDraft& service) {
   pb::ServiceSpec& spec = service.out.spec;
   if (model::Of(spec).IsJob()) return;
   option::kMayComplete.Erase(service.labels());
+  option::kRunOnce.Erase(service.labels());
   if (spec.has_global()) {
     spec.mutable_global_job();
   } else {

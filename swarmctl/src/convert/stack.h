@@ -112,7 +112,9 @@ struct StackService {
   bool always_pulls = false;  // whether each deployment looks for a new image under the tag
   // The tag's current digest, if the deployment looked it up but the spec keeps the plain tag.
   std::string newest_digest;
-  bool has_deploy = false;  // whether it has `deploy`, and so is written for a swarm
+  // Whether the files give these orders. A specification cannot tell stop-first from no order.
+  bool has_update_order = false;
+  bool has_rollback_order = false;
   // For a service with `pre_start`, and for each of its steps: that service's key. Otherwise empty.
   std::string pre_start_of;
 };

@@ -71,7 +71,13 @@ Status ApplyUpdate(const Flags& flags, const std::string& prefix, bool may_roll_
 
 // A job that has completed is not started again. An update adds a policy only when it names one:
 // there need not be any, and a change of it replaces every task.
-Status ApplyRestart(ServiceVerb verb, const Flags& flags, bool job, pb::TaskSpec* task) {
+Status ApplyRestart(ServiceVerb verb, const Flags& flags, pb::ServiceSpec* spec) {
+  const bool job = model::Of(*spec).IsJob();
+  pb::TaskSpec* task = spec->mutable_task();
+  // As under cron, a failed run waits for its next time.
+  if (verb != ServiceVerb::kUpdate && model::Of(*spec).IsScheduledJob() && !task->has_restart() &&
+      !AnyGiven(flags, "restart-"))
+    task->mutable_restart()->set_condition(pb::RestartPolicy::NONE);
   if (verb == ServiceVerb::kUpdate && !AnyGiven(flags, "restart-")) return Status::Ok();
   if (!task->has_restart()) {
     task->mutable_restart()->set_condition(job ? pb::RestartPolicy::ON_FAILURE
@@ -115,7 +121,11 @@ Status ApplyPolicies(ServiceVerb verb, const Flags& flags, pb::ServiceSpec* spec
     if (!spec->has_rollback()) spec->mutable_rollback()->set_parallelism(1);
     SWARM_RETURN_IF_ERROR(ApplyUpdate(flags, "rollback-", false, spec->mutable_rollback()));
   }
-  return ApplyRestart(verb, flags, model::Of(*spec).IsJob(), spec->mutable_task());
+  // A flag replaces the defaults of a deployment.
+  option::Labels* labels = spec->mutable_annotations()->mutable_labels();
+  if (flags.Given("update-order")) option::kStopFirstWithData.Erase(labels);
+  if (flags.Given("restart-condition")) option::kRunOnce.Erase(labels);
+  return ApplyRestart(verb, flags, spec);
 }
 
 }  // namespace swarm::ctl

@@ -25,6 +25,7 @@
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
 #include "stacks/deleted_services.h"
+#include "stacks/lifecycle_defaults.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
 #include "stacks/project_label.h"
@@ -76,15 +77,6 @@ Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
                          " was larger than 1 MiB and is not kept; deploy without --atomic")};
   }
   return Status::Ok();
-}
-
-// Labels the services without `deploy`, so that, as under Compose, a failing health check does not
-// stop a task that was never healthy.
-void LabelComposeServices(convert::Stack* stack) {
-  for (auto& [key, service] : stack->services) {
-    if (service.has_deploy || model::Of(service.spec).IsJob()) continue;
-    option::kMayStartUnhealthy.Set(service.spec.mutable_annotations()->mutable_labels(), "true");
-  }
 }
 
 // Keeps the label swarm.volumes.near where a deployment once added it, because an unchanged file
@@ -209,7 +201,7 @@ class Deployment {
   Status AddLabels() {
     KeepNearLabels(stored_, &stack_);
     LabelDefiningFiles(&stack_);
-    LabelComposeServices(&stack_);
+    AddLifecycleDefaults(&stack_);
     return LabelProjectNode(run_, facts_, stored_, &stack_);
   }
 

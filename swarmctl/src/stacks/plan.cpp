@@ -28,11 +28,17 @@ namespace {
 // Keep this text equal to the start of the warning in services::PlacementWarnings.
 constexpr const char* kRunsNowhere = "no node can run it yet; ";
 
-// Returns whether only option::kMayStartUnhealthy changes, as when an earlier swarmctl deployed the
-// same file. Such a step is skipped, and the label is added with the service's next real change.
-bool OnlyAddsStartLabel(const ServiceStep& step) {
-  return step.changes.size() == 1 &&
-         step.changes[0].field.ends_with(option::kMayStartUnhealthy.key);
+// Leaves option::kMayStartUnhealthy out if it would be a job's only change, because any change runs
+// the job again. The job gets the label with its next real change.
+void SpareUnchangedJob(const std::string& stack, ServiceStep* step) {
+  if (step->stored == nullptr || !model::Of(step->spec).RunsOnce() ||
+      model::Of(*step->stored).Has(option::kMayStartUnhealthy))
+    return;
+  ServiceStep without = *step;
+  option::kMayStartUnhealthy.Erase(without.spec.mutable_annotations()->mutable_labels());
+  rollout::ServicePlan ignored;
+  rollout::ChooseAction(stack, {}, &without, &ignored);
+  if (without.action == Action::kNone) step->spec = std::move(without.spec);
 }
 
 // Returns the options with which a node creates the volume, without the per-mount options.
@@ -302,12 +308,8 @@ class Planner {
       Link(service.pre_start_of.empty() ? key : service.pre_start_of, &step);
       KeepAutoscaledReplicas(service, &step);
       step.renews_image = HasNewImage(service, step);
+      SpareUnchangedJob(stack_.name, &step);
       ChooseAction(stack_.name, names_, &step, &plan_);
-      if (!service.has_deploy && OnlyAddsStartLabel(step)) {
-        step.action = Action::kNone;
-        step.changes.clear();
-        step.description.clear();
-      }
       WarnOfImage(step);
       if (step.action == Action::kNone) HandleUnchangedService(&step);
       WarnOfService(step, ReportObstacle(service, step));

@@ -75,9 +75,10 @@ Status LabelProjectNode(Invocation& run, const MountFacts& facts,
     };
     if (in_project) set_if_absent(option::kProjectNode, project_node.value_or(*machine));
     // Keep the label swarm.machine, which ties the service to one machine, if an earlier release or
-    // `service update` has set it. A file could set it only with `deploy`.
+    // `service update` has set it. A file could set it only under `deploy.labels`.
     const auto chosen = model::Of(old).Get(option::kMachine);
-    const bool keeps = chosen && (has_port || !service.has_deploy) && !(together && in_project);
+    const bool keeps = chosen && (has_port || !service.key_places.contains("deploy.labels")) &&
+                       !(together && in_project);
     if (keeps || needs_machine)
       set_if_absent(option::kMachine, keeps ? *chosen : std::string_view(*machine));
   }

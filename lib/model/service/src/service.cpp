@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kit/caller.h"
+#include "model/namespaces.h"
 
 namespace swarm::model {
 
@@ -174,7 +175,8 @@ bool Service::HasVisitors() const {
 
 bool Service::HoldsSomethingAlone() const {
   return !DataAllowsTwoTasks() || HasHostPort() || !Value(option::kDevices).empty() ||
-         !Value(option::kGpus).empty();
+         !Value(option::kGpus).empty() || !AllowsOverlap(*this) ||
+         std::ranges::any_of(task().networks(), [](auto& use) { return !use.addresses().empty(); });
 }
 
 bool Service::MovesWithoutGap() const {
