@@ -216,6 +216,7 @@ void Allocator::OnNetwork(const Event& event) {
     networks_.insert(id);
     return;
   } else {
+    ledger_.networks().NoteName(network);
     // Services and tasks may have waited for it.
     freed_ = true;
   }
@@ -232,6 +233,7 @@ void Allocator::OnService(const Event& event) {
     freed_ = ledger_.FreeService(service.id()) || freed_;
     return;
   }
+  freed_ = ledger_.ReserveAddresses(service.id(), service.spec()) || freed_;
   services_.insert(service.id());
   WakeTasksOf(service.id());
 }

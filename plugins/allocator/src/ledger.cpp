@@ -88,7 +88,22 @@ Status Ledger::RestoreAddress(const std::string& network, const std::string& add
   return taken.status();
 }
 
+bool Ledger::ReserveAddresses(const std::string& service_id, const pb::ServiceSpec& spec) {
+  Held now;
+  for (const pb::NetworkAttachmentConfig& use : spec.task().networks()) {
+    if (!use.addresses().empty()) now.emplace_back(use.target(), use.addresses(0));
+  }
+  auto entry = reservations_.extract(service_id);
+  const Held before = entry ? std::move(entry.mapped()) : Held();
+  for (const auto& [network, address] : before) networks_.Unreserve(network, address);
+  for (const auto& [network, address] : now) networks_.Reserve(network, address);
+  const bool gave_up = !before.empty() && before != now;
+  if (!now.empty()) reservations_[service_id] = std::move(now);
+  return gave_up;
+}
+
 Status Ledger::RestoreService(const pb::Service& service) {
+  ReserveAddresses(service.id(), service.spec());
   Held held;
   Status wrong;
   for (const auto& vip : service.endpoint().virtual_ips()) {
@@ -279,7 +294,15 @@ Result<std::vector<pb::NetworkAttachment>> Ledger::Task(const swarm::Task& task,
   for (auto& attachment : attachments) {
     const std::string preferred =
         attachment.addresses().empty() ? std::string() : attachment.addresses(0);
-    auto address = networks_.TakeAddress(attachment.network().id(), preferred);
+    // Each node manages the addresses of such a network, and gets a fixed address as it is.
+    if (networks_.IsLocal(attachment.network().id())) continue;
+    const auto asked = ParseEither(preferred);
+    const bool is_denied =
+        !service && asked && networks_.IsReserved(attachment.network().id(), *asked);
+    auto address = is_denied
+                       ? Result<std::string>(Status(Code::kResourceExhausted,
+                                                    "its address " + preferred + " is reserved"))
+                       : networks_.TakeAddress(attachment.network().id(), preferred);
     if (!address.ok()) {
       Give(held);
       return WaitFor(NameOf(attachment.network()), address.status().message());
@@ -369,7 +392,8 @@ bool Ledger::FreeNetwork(const std::string& id) {
 bool Ledger::FreeService(const std::string& id) {
   const bool had_ports = ports_.Free(id);
   const bool had_domains = domain_ports_.FreeService(id);
-  return Free(&services_, id) || had_ports || had_domains;
+  const bool had_reserved = ReserveAddresses(id, pb::ServiceSpec());
+  return Free(&services_, id) || had_ports || had_domains || had_reserved;
 }
 
 void Ledger::NotePorts(const swarm::Task& task, const pb::Endpoint& endpoint) {

@@ -31,6 +31,10 @@ class Ledger {
   Status RestoreNode(const pb::Node& node);
   void Resume();
 
+  // Keeps the service's fixed addresses for its tasks, also while it has none. Returns whether
+  // addresses were given up.
+  bool ReserveAddresses(const std::string& service_id, const pb::ServiceSpec& spec);
+
   // The ingress network, null when there is none.
   std::shared_ptr<const pb::Network> Ingress(const Reader& reader);
 
@@ -77,6 +81,7 @@ class Ledger {
   Ports ports_;
   DomainPorts domain_ports_{ports_.tcp_numbers()};
   Holders services_;
+  Holders reservations_;  // by service
   Holders tasks_;
   Holders nodes_;
   std::string ingress_;  // id of the network found last

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "model/networking.h"
 
 namespace swarm::allocator {
 namespace {
@@ -79,6 +80,12 @@ Subnet NthOf(const Subnet& pool, int prefix, std::uint64_t number) {
   return out;
 }
 
+// Returns "" for text that is no address.
+std::string PlainAddress(const std::string& text) {
+  const auto address = ParseEither(text);
+  return address ? ToText(*address) : "";
+}
+
 }  // namespace
 
 bool IsIngress(const pb::Network& network) {
@@ -105,10 +112,26 @@ bool Networks::IsLocal(const std::string& id) const {
   return found != networks_.end() && found->second.local;
 }
 
+Networks::State Networks::StateOf(const pb::Network& network) {
+  State state;
+  state.lineage = model::LineageOf(network.spec());
+  state.spare = model::IsSpare(network.spec());
+  for (const pb::IPAMConfig& config : network.spec().ipam().configs()) {
+    for (const auto& [name, address] : config.reserved())
+      state.reserved.insert(PlainAddress(address));
+  }
+  return state;
+}
+
+void Networks::NoteName(const pb::Network& network) {
+  const auto found = networks_.find(network.id());
+  if (found != networks_.end()) found->second.spare = model::IsSpare(network.spec());
+}
+
 Result<std::shared_ptr<pb::Network>> Networks::Allocate(const pb::Network& network) {
   if (Knows(network.id())) return Wrong("network " + network.id() + " is allocated already");
   auto out = std::make_shared<pb::Network>(network);
-  State state;
+  State state = StateOf(network);
   if (IsNodeLocal(network)) {
     state.local = true;
     out->mutable_driver_state()->set_name(PluginOf(network));
@@ -135,7 +158,7 @@ Result<std::shared_ptr<pb::Network>> Networks::Allocate(const pb::Network& netwo
 }
 
 Status Networks::Restore(const pb::Network& network) {
-  State state;
+  State state = StateOf(network);
   Status wrong;
   // A plugin that makes its networks node by node gives no addresses either.
   state.local = IsNodeLocal(network) || network.ipam().configs().empty();
@@ -216,7 +239,7 @@ Status Networks::TakePool(pb::IPAMConfig* config, bool stored, State* state) con
     subnet = *given;
   }
   const std::string& range = config->range();
-  const Pool* taken = FindPool(*state, [&](const Pool& other) {
+  const Pool* taken = FindPool(*state, true, [&](const Pool& other) {
     return range.empty() ? other.subnet.Overlaps(subnet)
                          : other.subnet == subnet && other.range == range;
   });
@@ -232,8 +255,11 @@ Status Networks::TakePool(pb::IPAMConfig* config, bool stored, State* state) con
     first = part->base.value - subnet.base.value;
     last = std::min(last, first + part->last());
   }
+  // A spare network shares no addresses with one that has taken over its subnet.
   const Pool* same =
-      FindPool(*state, [&subnet](const Pool& other) { return other.subnet == subnet; });
+      state->spare && range.empty()
+          ? nullptr
+          : FindPool(*state, true, [&subnet](const Pool& other) { return other.subnet == subnet; });
   Pool pool{
       subnet, range, same ? same->addresses.Part(first, last) : Serial<Bits>(first, last), {}};
   // The network's own address, and the one that means all.
@@ -282,8 +308,9 @@ Result<Subnet> Networks::PickSubnet(const std::optional<Subnet>& like, const Sta
         continue;
       }
       const Subnet candidate = NthOf(pool, prefix, number);
-      const Pool* taken = FindPool(
-          state, [&candidate](const Pool& other) { return other.subnet.Overlaps(candidate); });
+      const Pool* taken = FindPool(state, false, [&candidate](const Pool& other) {
+        return other.subnet.Overlaps(candidate);
+      });
       if (!taken) return candidate;
       // A large subnet may cover millions of the next candidates.
       const Bits last = taken->subnet.base.value + taken->subnet.last();
@@ -298,7 +325,7 @@ Result<Subnet> Networks::PickSubnet(const std::optional<Subnet>& like, const Sta
                                               "subnet" + which + " left");
 }
 
-const Networks::Pool* Networks::FindPool(const State& state,
+const Networks::Pool* Networks::FindPool(const State& state, bool rivals_only,
                                          const std::function<bool(const Pool&)>& fits) const {
   const auto among = [&fits](const State& s) -> const Pool* {
     const auto found = std::find_if(s.pools.begin(), s.pools.end(), fits);
@@ -306,6 +333,7 @@ const Networks::Pool* Networks::FindPool(const State& state,
   };
   if (const Pool* own = among(state)) return own;
   for (const auto& [id, other] : networks_) {
+    if (rivals_only && (other.spare || other.lineage == state.lineage)) continue;
     if (const Pool* found = among(other)) return found;
   }
   return nullptr;
@@ -371,13 +399,43 @@ Result<std::string> Networks::TakeAddress(const std::string& id, const std::stri
   for (const bool six : {false, true}) {
     for (Pool& pool : found->second.pools) {
       if (pool.subnet.base.six != six) continue;
-      if (const auto next = pool.addresses.TakeNext()) {
-        return ToText({six, pool.subnet.base.value + *next}, pool.subnet);
-      }
+      if (const auto next = TakeUnreserved(id, pool)) return ToText(*next, pool.subnet);
     }
   }
   exhausted_.insert(id);
   return Status(Code::kResourceExhausted, "its subnets have no address left");
+}
+
+std::optional<Address> Networks::TakeUnreserved(const std::string& id, Pool& pool) const {
+  std::vector<Bits> skipped;
+  std::optional<Address> out;
+  while (const auto next = pool.addresses.TakeNext()) {
+    const Address address{pool.subnet.base.six, pool.subnet.base.value + *next};
+    if (!IsReserved(id, address)) {
+      out = address;
+      break;
+    }
+    skipped.push_back(*next);
+  }
+  for (const Bits number : skipped) pool.addresses.Free(number);
+  return out;
+}
+
+void Networks::Reserve(const std::string& id, const std::string& address) {
+  reserved_.emplace(id, PlainAddress(address));
+}
+
+void Networks::Unreserve(const std::string& id, const std::string& address) {
+  const auto found = reserved_.find({id, PlainAddress(address)});
+  if (found != reserved_.end()) reserved_.erase(found);
+}
+
+bool Networks::IsReserved(const std::string& id, const Address& address) const {
+  const auto found = networks_.find(id);
+  if (found == networks_.end() || (reserved_.empty() && found->second.reserved.empty()))
+    return false;
+  const std::string text = ToText(address);
+  return found->second.reserved.contains(text) || reserved_.contains({id, text});
 }
 
 void Networks::FreeAddress(const std::string& id, const std::string& address) {

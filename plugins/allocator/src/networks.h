@@ -47,6 +47,8 @@ class Networks {
   // Takes over a network that is stored as allocated, by whichever manager. It is known afterwards
   // and keeps all it has; what is wrong with it is returned, and why it gives no new addresses.
   Status Restore(const pb::Network& network);
+  // Call it when a network has got another name: see model/networking.h.
+  void NoteName(const pb::Network& network);
   // Whatever of it is still in use is forgotten.
   void Free(const std::string& id);
   bool Knows(const std::string& id) const { return networks_.contains(id); }
@@ -56,6 +58,11 @@ class Networks {
   // next free one when it is empty.
   Result<std::string> TakeAddress(const std::string& id, const std::string& preferred);
   void FreeAddress(const std::string& id, const std::string& address);
+  // A reserved address is given only to those who ask for it. The network need not be known yet.
+  // Each Reserve needs its own Unreserve.
+  void Reserve(const std::string& id, const std::string& address);
+  void Unreserve(const std::string& id, const std::string& address);
+  bool IsReserved(const std::string& id, const Address& address) const;
   // The networks that had no address to give since the last call.
   std::set<std::string> TakeExhausted() { return std::exchange(exhausted_, {}); }
 
@@ -77,7 +84,13 @@ class Networks {
     std::string frozen;   // why it gives no new addresses; empty: it does
     std::vector<Pool> pools;
     std::vector<std::uint32_t> vxlan_ids;
+    std::string lineage;  // see model/networking.h
+    bool spare = false;
+    std::set<std::string> reserved;  // by its specification
   };
+
+  static State StateOf(const pb::Network& network);
+  std::optional<Address> TakeUnreserved(const std::string& id, Pool& pool) const;
 
   Status TakePools(const pb::Network& network, pb::IPAMOptions* ipam, State* state) const;
   Status TakePool(pb::IPAMConfig* config, bool stored, State* state) const;
@@ -85,8 +98,10 @@ class Networks {
   Status TakeGateway(pb::IPAMConfig* config, bool stored, Pool* pool) const;
   // `like`: nothing for any default subnet, else one of its family and size.
   Result<Subnet> PickSubnet(const std::optional<Subnet>& like, const State& state) const;
-  // The first pool in use that `fits`, or null.
-  const Pool* FindPool(const State& state, const std::function<bool(const Pool&)>& fits) const;
+  // The first pool in use that `fits`, or null. With `rivals_only`, networks do not count that may
+  // have the same subnet: spare networks, and other versions of this one.
+  const Pool* FindPool(const State& state, bool rivals_only,
+                       const std::function<bool(const Pool&)>& fits) const;
   Status TakeVxlanIds(const pb::Network& network, pb::Driver* driver, State* state);
 
   // Which of the default subnets it is, counted through all pools.
@@ -94,6 +109,7 @@ class Networks {
 
   DefaultPools defaults_;
   std::map<std::string, State> networks_;
+  std::multiset<std::pair<std::string, std::string>> reserved_;  // network and address
   std::set<std::string> exhausted_;
   Serial<std::uint32_t> vxlan_ids_;
   std::uint64_t next_default_ = 0;  // number of the default subnet where the next search begins

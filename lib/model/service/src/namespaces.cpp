@@ -124,8 +124,7 @@ Status CheckNamespaces(const Service& service) {
   }
   const bool overlaps = spec.update().order() == pb::UpdateConfig::START_FIRST ||
                         spec.rollback().order() == pb::UpdateConfig::START_FIRST;
-  if (!overlaps || AllowsOverlap(service) || HasFixedAddress(service))
-    return CheckFixedAddresses(service);
+  if (!overlaps || AllowsOverlap(service) || HasFixedAddress(service)) return {};
   return NamespaceError(service,
                         service.Has(option::kShares) ? option::kShares : option::kJoinNetwork,
                         "two tasks of a slot cannot have the namespace at once; use the order "
