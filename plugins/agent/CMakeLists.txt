@@ -2,7 +2,7 @@ swarm_add_plugin(agent
   SOURCES src/agent_unit.cpp src/bolt_tasks.cpp src/connecting.cpp src/core.cpp src/csi_plugins.cpp src/dependencies.cpp src/log_intake.cpp
           src/log_reader.cpp src/log_subscription.cpp src/log_subscriptions.cpp src/options.cpp
           src/reporter.cpp src/session.cpp src/state_machine.cpp src/take_over.cpp src/task_log.cpp
-          src/task_connection.cpp src/task_runner.cpp src/task_writer.cpp src/volume_mounts.cpp
+          src/task_connection.cpp src/task_hooks.cpp src/task_runner.cpp src/task_writer.cpp src/volume_mounts.cpp
           src/volume_reports.cpp src/volumes.cpp src/worker.cpp src/executor_choice.cpp
           src/executor_health.cpp src/stream_listener.cpp src/stream_server.cpp
           src/usage_machine.cpp src/usage_reporter.cpp src/slot_order.cpp src/stray_tasks.cpp

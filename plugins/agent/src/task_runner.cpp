@@ -66,6 +66,10 @@ void TaskRunner::OnProgress(std::string text) {
     status_.set_err(base::StatusText(text));
     return Publish(before);
   }
+  ShowProgress(std::move(text));
+}
+
+void TaskRunner::ShowProgress(std::string text) {
   progress_ = std::move(text);
   if (!progress_pause_) PublishProgress();
 }
@@ -203,6 +207,11 @@ void TaskRunner::StopAndKeepTraces(const Step& step) {
 void TaskRunner::OnDone(const Step& step, StepResult result) {
   running_ = Operation::kNone;
   if (!controller_) return;
+  // A task that a step has failed must not be reported as RUNNING.
+  if (step.operation == Operation::kStart && result.status.ok() && !failure_.ok()) {
+    cancelled_ = false;
+    return Run();
+  }
   if (step.operation != Operation::kStart || !result.status.ok() || is_stopping())
     return Conclude(step, result);
   started_ = std::move(result);
@@ -259,6 +268,12 @@ void TaskRunner::Update(std::unique_ptr<pb::Task> task) {
 void TaskRunner::Stop() {
   desired_ = pb::SHUTDOWN;
   Reconsider();
+}
+
+void TaskRunner::Fail(Status why) {
+  if (is_stopping()) return;
+  failure_ = std::move(why);
+  running_ == Operation::kNone ? RunSoon() : CancelOperation();
 }
 
 void TaskRunner::Reconsider() {

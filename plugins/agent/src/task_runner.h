@@ -49,6 +49,10 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   void Update(std::unique_ptr<pb::Task> task);
   // Raises the desired state to SHUTDOWN without a manager. The task must not be stopping.
   void Stop();
+  // Stops the task and makes it FAILED, unless it is stopping already.
+  void Fail(Status why);
+  // Shows the text as the status's message until the next operation ends.
+  void ShowProgress(std::string text);
   // Lets the steps amend the status.
   void Review();
   // Cancels what is under way and lets go of the task, after removing its traces if `remove`.
@@ -106,7 +110,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   bool cancelled_ = false;  // the operation that runs
   std::unique_ptr<Timer> retry_;
   std::optional<StepResult> started_;  // the result of Start, while the steps hold it back
-  Status failure_;                     // of a step's AfterStart
+  Status failure_;                     // of a step
   Backoff backoff_{parts_.retry_initial, parts_.retry_maximum};
   std::string progress_;                   // the newest text that is not published yet
   bool progress_shown_ = false;            // the manager has one in place of the status's message

@@ -13,6 +13,7 @@
 #include "base/canonical_bytes.h"
 #include "conditions/task_notes.h"
 #include "conditions/task_status.h"
+#include "model/hooks.h"
 #include "model/service.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
@@ -113,6 +114,7 @@ void Worker::RestoreEntry(const std::string& id, StoredTask* stored) {
   entry.executor = std::move(notes.executor);
   entry.slot_volumes = notes.slot_volumes;
   entry.external = notes.external;
+  entry.hooks = notes.hooks;
   entry.boot_id = std::move(notes.boot);
   if (notes.restarts > 0) {
     entry.restarts = std::make_unique<Restarts>();
@@ -403,7 +405,8 @@ void Worker::Store(const std::string& id, const Entry& entry) {
                                                         .slot_volumes = entry.slot_volumes,
                                                         .external = entry.external,
                                                         .boot = entry.boot_id,
-                                                        .restarts = entry.restart_count()});
+                                                        .restarts = entry.restart_count(),
+                                                        .hooks = entry.hooks});
   parts_.writer->Append({TaskRecord::Kind::kTask, id, std::move(bytes)});
 }
 
@@ -416,6 +419,10 @@ Status Worker::Localize(const Entry& entry, pb::Task* task) const {
   // Before templates are expanded: the manager has chosen by the mounts as they were written.
   SWARM_ASSIGN_OR_RETURN(const auto chosen, ClusterMountsOf(*task));
   SWARM_RETURN_IF_ERROR(Expand(task));
+  for (const auto time : {model::HookTime::kPostStart, model::HookTime::kPreStop})
+    SWARM_RETURN_IF_ERROR(model::HooksOf(time, task->spec().container()).status());
+  if (task->spec().has_container())
+    model::RemoveHookVariables(task->mutable_spec()->mutable_container());
   for (const auto& [index, volume_id] : chosen) {
     pb::Mount* mount = task->mutable_spec()->mutable_container()->mutable_mounts(index);
     mount->set_type(pb::Mount::BIND);
@@ -551,6 +558,13 @@ void Worker::Remove(const std::string& id) {
     return;
   }
   for (const auto& step : entry.mapped().runner->steps()) step->SetStopping(id, pb::REMOVE);
+  // Its hooks can store nothing once it has no entry.
+  if (Entry& last = entry.mapped();
+      last.HasStarted() && !IsTerminal(last.status.state()) &&
+      model::HasHooks(model::HookTime::kPreStop, last.Parse().spec().container())) {
+    last.hooks = conditions::HookProgress::kPreStopBegun;
+    Store(id, last);
+  }
   parts_.writer->Append({TaskRecord::Kind::kReleased, id, ""});
   if (entry.mapped().slot_volumes == SlotVolumes::kAdopt && !refusing_) adopting_.insert(id);
   EndRunner(id, std::move(entry.mapped().runner), true);

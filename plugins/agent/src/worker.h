@@ -126,6 +126,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::string container_id;            // of an attachment
     bool lacks_login = false;            // it is from the task log, which keeps no logins
     conditions::SlotVolumes slot_volumes = conditions::SlotVolumes::kNo;
+    conditions::HookProgress hooks = conditions::HookProgress::kNone;
     bool external = false;               // see HasExternalTasks
     std::string boot_id;                 // of the boot in which it may start
     SteadyTime changed;                  // when its status was set
@@ -154,6 +155,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
 
   // worker_steps.cpp
   TaskSteps MakeSteps(const Entry& entry, const pb::Task& task);
+  // Returns null if the task has no hooks.
+  std::shared_ptr<TaskStep> MakeHooks(const Entry& entry, const pb::Task& task);
   void EndInSteps(const std::string& id);
   Status CheckLogin(const std::string& id, bool starts) const;
   Status CheckAttachable(const std::string& id, bool starts) const;

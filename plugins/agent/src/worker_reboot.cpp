@@ -4,6 +4,7 @@
 #include <string>
 
 #include "conditions/reboot.h"
+#include "model/hooks.h"
 #include "model/service.h"
 #include "swarm/task.h"
 #include "worker.h"
@@ -25,7 +26,9 @@ Duration Worker::StopAll() {
     if (!entry.runner || IsTerminal(entry.status.state())) continue;
     FollowMachine(entry);
     if (!entry.HasStarted()) continue;
-    const Duration grace = std::min(model::Of(entry.Parse()).grace(), kLongestGraceAtShutdown);
+    const pb::Task task = entry.Parse();
+    const Duration grace = model::PreStopTimeOf(task.spec().container()) +
+                           std::min(model::Of(task).grace(), kLongestGraceAtShutdown);
     stopping_.emplace(id, grace);
     longest = std::max(longest, grace);
   }

@@ -125,6 +125,7 @@ void Worker::Restart(const std::string& id) {
   parts_.forget(id);
   // End the old runner under a key with a suffix, because the new runner takes over the task's ID.
   EndRunner(id + "." + count, std::exchange(entry.runner, nullptr), false);
+  entry.hooks = conditions::HookProgress::kNone;
   entry.status.Clear();
   entry.status.set_state(pb::ASSIGNED);
   Store(id, entry);

@@ -14,6 +14,7 @@
 #include "output_archive.h"
 #include "port_check.h"
 #include "task_connection.h"
+#include "task_hooks.h"
 #include "task_io/attachable.h"
 #include "worker.h"
 
@@ -71,6 +72,7 @@ TaskSteps Worker::MakeSteps(const Entry& entry, const pb::Task& task) {
       slots_,               // the earlier tasks of its slot have ended
       guard_,               // the last Check, because a task that passes it counts as a writer
       std::make_shared<HealthPause>(parts_.clock),
+      MakeHooks(entry, task),
       // The last AfterStart and the first BeforeStop, so that no request meets the other steps.
       connected ? std::make_shared<TaskConnection>(*parts_.networks, task) : nullptr,
       // Only the process of a task on this node's networks is known to be on this machine.
@@ -80,6 +82,26 @@ TaskSteps Worker::MakeSteps(const Entry& entry, const pb::Task& task) {
   };
   std::erase(steps, nullptr);
   return steps;
+}
+
+std::shared_ptr<TaskStep> Worker::MakeHooks(const Entry& entry, const pb::Task& task) {
+  const pb::ContainerSpec& container = task.spec().container();
+  if (!model::HasHooks(model::HookTime::kPostStart, container) &&
+      !model::HasHooks(model::HookTime::kPreStop, container))
+    return nullptr;
+  // `task` is meant for the executor, and lacks the hooks. Its templates could be expanded.
+  pb::Task whole = entry.Parse();
+  (void)Expand(&whole);
+  const auto store = [this, id = task.id()](conditions::HookProgress progress) {
+    const auto found = tasks_.find(id);
+    if (found == tasks_.end()) return;
+    found->second.hooks = progress;
+    Store(id, found->second);
+  };
+  return std::make_shared<TaskHooks>(
+      TaskHooks::Parts{scope_, parts_.log.With("task.id", task.id()), entry.hooks, store,
+                       [this] { return parts_.writer->written(); }},
+      whole.spec().container());
 }
 
 const TaskSteps& Worker::StepsOf(const std::string& id) const {
