@@ -93,7 +93,12 @@ Async<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle,
   if (!connected.ok()) co_return connected;
   // The PID may have been reused meanwhile.
   if (Status seen = attachment::CheckProcess(process, container.id); !seen.ok()) co_return seen;
-  if (Status written = WriteNames(container, *connected); !written.ok()) co_return written;
+  // A program that runs, such as a VPN, may have chosen other name servers.
+  if (HasBegun(handle, container)) co_return connected;
+  const Status written = HasOwnNameFiles(*handle.task)
+                             ? WriteOwnNameFiles(*handle.task, container, *connected)
+                             : WriteNames(container, *connected);
+  if (!written.ok()) co_return written;
   co_return connected;
 }
 

@@ -161,6 +161,14 @@ class Core : public std::enable_shared_from_this<Core> {
   std::string ProcessOf(const ContainerView& container) const;  // its folder in /proc
   Async<Result<ConnectedTask>> ConnectNamespace(Handle& handle, const ContainerView& container);
   Async<StepResult> NotConnected(Handle& handle, const ContainerView& container, Status status);
+  // shared_namespaces.cpp
+  bool HasOwnNameFiles(const pb::Task& task) const;
+  Async<Status> AddSharedNamespaces(const pb::Task& task, const CreateContext& context,
+                                    nlohmann::json* body);
+  Status WriteOwnNameFiles(const pb::Task& task, const ContainerView& container,
+                           const ConnectedTask& connected) const;
+  // Call it before a start. It may replace the container by a new one.
+  Async<StepResult> FollowNamespaceNote(Handle& handle, const ContainerView& container);
   // Of the others.
   Async<StepResult> Unhealthy(Handle& handle, const ContainerView& container);
   Async<StepResult> SendStop(std::string container, std::chrono::seconds grace);

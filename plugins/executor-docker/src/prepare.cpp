@@ -271,6 +271,9 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
   auto body = CreateBody(task, *context);
   if (!body.ok()) co_return StepResult::Failed(body.status());
   (*body)["Image"] = image;
+  const Status shared = co_await AddSharedNamespaces(task, *context, &*body);
+  if (shared.code() == Code::kUnavailable) co_return StepResult::Retry(shared);
+  if (!shared.ok()) co_return StepResult::Failed(shared);
   engine::Request request = engine::Request::PostJson("/containers/create", *body);
   request.query.emplace_back("name", ContainerName(*handle.task));
   request.timeout = kSlowCalls * parts_.options.engine.call_timeout;

@@ -111,6 +111,8 @@ Async<StepResult> Core::Begin(Handle& handle) {
   const bool again =
       look.view->state == RunState::kExited && to_start_again_.contains(handle.task_id);
   if (look.view->state == RunState::kCreated || again) {
+    StepResult followed = co_await FollowNamespaceNote(handle, *look.view);
+    if (!followed.status.ok()) co_return followed;
     while (LacksClient(handle)) co_await handle.changed.gate().Next();
     const Status slot = CheckSlotIsFree(*handle.task);
     if (!slot.ok()) co_return StepResult::Retry(slot);
