@@ -11,6 +11,7 @@
 
 #include "attachment/host_gateway.h"
 #include "attachment/manager_notices.h"
+#include "attachment/namespace_reuse.h"
 #include "attachment/roles.h"
 #include "attachment/service_names.h"
 #include "attachment/silent_machines.h"
@@ -29,6 +30,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
                           public attachment::ManagerNotices,
                           public attachment::Paths,
                           public attachment::TrustedTasks,
+                          public attachment::NamespaceReuse,
                           public attachment::HostGateway {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);

@@ -7,6 +7,7 @@
 #include "kernel_switch.h"
 #include "switch_names.h"
 #include "switch_other_networks.h"
+#include "switch_reuse.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -150,6 +151,8 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
     }
   } else {
     SWARM_ASSIGN_OR_RETURN(task.address, AddressFor(plug));
+    if (plug.leftovers != TaskPlug::Leftovers::kNone)
+      SWARM_RETURN_IF_ERROR(RemoveEarlierTask(space, plug.leftovers == TaskPlug::Leftovers::kAll));
   }
   SWARM_ASSIGN_OR_RETURN(std::vector<VethPair> cables, CablesOf(plug, task));
   if (plug.other_networks) {

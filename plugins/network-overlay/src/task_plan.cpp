@@ -10,8 +10,10 @@
 
 #include "addresses.h"
 #include "base/strings.h"
+#include "conditions/namespace_note.h"
 #include "engine_resolver.h"
 #include "mesh/ports.h"
+#include "model/namespaces.h"
 #include "model/service.h"
 #include "packet_sizes.h"
 #include "privileges/labels.h"
@@ -344,6 +346,12 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   out.reachable_while_starting =
       model::HasHealthCheck(task.spec()) && model::Of(task).Value(option::kMayStartUnhealthy);
   out.stack = model::StackOf(task);
+  if (const auto sources = conditions::NamespaceSourcesOf(task);
+      sources && sources->at(std::to_underlying(model::Namespace::kNetwork))) {
+    // Otherwise the devices belong to a joiner, which may be a VPN too.
+    out.leftovers = model::MayChangeNetwork(model::Of(task)) ? TaskPlug::Leftovers::kAll
+                                                             : TaskPlug::Leftovers::kInterfaces;
+  }
   const pb::ContainerSpec::DNSConfig complete = WithDefaults(dns, host_resolv_conf);
   out.resolv_conf = ResolvConf(complete, out.OnOverlay());
   out.needs_name_server = !out.OnOverlay() && complete.nameservers().empty();

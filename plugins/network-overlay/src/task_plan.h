@@ -42,6 +42,7 @@ struct TaskPlan {
   // and its networks can change while it runs.
   bool standalone = false;
   bool reachable_while_starting = false;
+  TaskPlug::Leftovers leftovers = TaskPlug::Leftovers::kNone;
 
   // If false, the task has only the gateway, for outbound traffic and its ports in mode `host`.
   bool OnOverlay() const { return !networks.empty() || ingress; }
