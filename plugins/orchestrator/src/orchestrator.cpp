@@ -9,6 +9,7 @@
 #include "model/lifecycle.h"
 #include "saved_hostnames.h"
 #include "service/limits.h"
+#include "slots/sidecars.h"
 #include "slots/standbys.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -92,7 +93,8 @@ void Orchestrator::OnScanned(const TaskPtr& task, const View& view) {
   const bool sound =
       IsJob(mode) || (!IsTerminal(task->status.state) &&
                       (task->node_id.empty() || findings_.sound_nodes.contains(task->node_id)));
-  if (!sound || task->desired_state == pb::READY) findings_.to_repair.emplace_back(task, mode);
+  if (!sound || task->desired_state == pb::READY || slots::MustFollowOwner(*task, view))
+    findings_.to_repair.emplace_back(task, mode);
 }
 
 void Orchestrator::AfterScan(const View& view) {
@@ -175,6 +177,11 @@ void Orchestrator::NoteMode(const pb::Service& service) {
 void Orchestrator::OnTask(const Event& event, const View& view) {
   const Task& task = *event.task;
   if (task.service_id.empty()) return;
+  if (slots::MovesOwner(event)) {
+    for (const TaskPtr& joiner : slots::JoinerTasksOf(task, view)) {
+      if (slots::MustFollowOwner(*joiner, view)) QueueRestart(joiner->service_id, joiner->id);
+    }
+  }
   if (slots::IsStandby(task)) return;
   // Another component may have stopped the kept task meanwhile, or given it a successor.
   if (event.old_task && slots::IsStandby(*event.old_task))
@@ -194,7 +201,8 @@ void Orchestrator::OnTask(const Event& event, const View& view) {
     if (service && service->spec_version().index() != task.spec_version)
       QueueReconcileAfterEvents(task.service_id);
   }
-  if (IsTerminal(task.status.state) || (IsLost(task, view) && !IsKept(task, view))) {
+  if (IsTerminal(task.status.state) || (IsLost(task, view) && !IsKept(task, view)) ||
+      slots::MustFollowOwner(task, view)) {
     QueueRestart(task.service_id, task.id);
   }
 }

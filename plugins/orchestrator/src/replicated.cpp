@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "model/namespaces.h"
 #include "slots/standbys.h"
 
 namespace swarm::orchestrator {
@@ -112,7 +113,9 @@ void Replicated::Reconcile(const ServicePtr& service, Function<void(bool settled
 
   std::vector<Op> ops;
   if (slots.size() > wanted) {
-    slots = OrderForScaling(std::move(slots), *view);
+    // Owners and joiners are paired by their slots, so both must keep the lowest numbers.
+    if (!model::HasSharedNamespace(model::Of(*service)))
+      slots = OrderForScaling(std::move(slots), *view);
     for (std::size_t i = wanted; i < slots.size(); ++i) {
       for (const TaskPtr& task : slots[i]) ops.push_back({Op::Kind::kRemove, task->id, {}});
     }

@@ -10,6 +10,7 @@
 #include "job_rules.h"
 #include "model/service.h"
 #include "slots/handover.h"
+#include "slots/sidecars.h"
 #include "slots/standbys.h"
 #include "succession.h"
 #include "swarm/batch.h"
@@ -123,7 +124,8 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     const bool down = node && node->status().state() == pb::NodeStatus::DOWN;
     const bool drained = node && node->spec().availability() == pb::NodeSpec::DRAIN;
     // Its replacement is the first start, which the restart policy has no say in.
-    const bool stranded = node && constraint::IsStranded(*task, *node);
+    const bool stranded =
+        (node && constraint::IsStranded(*task, *node)) || slots::MustFollowOwner(*task, *view);
     const Duration delay = drained || stranded ? Duration::zero() : DelayAfter(*task);
     if (const auto found = delayed_.find(id); found != delayed_.end()) {
       found->second.restart_after = true;

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "automation/update_state.h"
+#include "model/namespaces.h"
 #include "model/option_check.h"
 #include "swarm/times.h"
 
@@ -21,6 +22,8 @@ bool MayStayBehind(const model::Mount& mount) {
 // `by_default` stands in for the label `swarm.rebalance` if the service does not have it.
 bool IsMovable(const pb::Service& stored, bool by_default, WallTime now) {
   const model::Service service = model::Of(stored);
+  // A joiner moves only with its owner.
+  if (model::Joins(service)) return false;
   return service.Get(option::kRebalance).value_or(by_default) && CheckLabels(stored.spec()).ok() &&
          stored.spec().has_replicated() && !service.restart().never() && !stored.pending_delete() &&
          automation::UpdateStateOf(stored, now) == automation::UpdateState::kNone;
@@ -33,6 +36,8 @@ Status CheckLabels(const pb::ServiceSpec& spec) {
 }
 
 bool MayMove(const pb::Service& service, WallTime now) {
+  // The move would restart its joiners too, and they may be tied to the node.
+  if (model::Of(service).Has(option::kShares)) return false;
   // A task that is meant to exit would repeat its work if it were moved.
   const bool runs_for_ever = model::Of(service).restart().when == model::Restart::When::kAlways;
   return IsMovable(

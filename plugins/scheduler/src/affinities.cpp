@@ -9,8 +9,7 @@ namespace swarm::scheduler {
 constraint::Affinity Scheduler::AffinityOf(const Task& task) {
   constexpr Duration kPendingPoll = std::chrono::milliseconds(10);
   constexpr Duration kExpiryPoll = std::chrono::seconds(1);
-  if (!affinity_) return {};
-  constraint::Affinity out = affinity_->AffinityOf(task, *context_.Read());
+  constraint::Affinity out = affinity_.AffinityOf(task, *context_.Read());
   std::unique_ptr<Timer>& timer = out.pending ? pending_timer_ : expiry_timer_;
   if ((out.pending || out.expires) && !timer) {
     timer = context_.loop().After(out.pending ? kPendingPoll : kExpiryPoll, [this, &timer] {

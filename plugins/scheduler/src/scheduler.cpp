@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "service/limits.h"
+#include "slots/sidecars.h"
 
 namespace swarm::scheduler {
 namespace {
@@ -64,7 +65,8 @@ void Scheduler::AfterScan(const View& view) {
 
 void Scheduler::Follow(const Commit& commit) {
   for (const Event& event : commit.events) {
-    if (!event.task || event.task->desired_state > pb::COMPLETE) ReviewAffinitiesLater();
+    if (!event.task || event.task->desired_state > pb::COMPLETE || slots::MovesOwner(event))
+      ReviewAffinitiesLater();
     if (event.table == Table::kTask) {
       OnTask(event);
     } else if (event.table == Table::kNode) {

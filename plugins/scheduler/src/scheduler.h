@@ -19,6 +19,7 @@
 #include "plugin_filters.h"
 #include "rankings.h"
 #include "service_numbers.h"
+#include "sidecar_affinity.h"
 #include "swarm/component.h"
 #include "swarm/metrics.h"
 #include "volumes.h"
@@ -131,7 +132,7 @@ class Scheduler final : public base::ScanningLogic {
   const Duration debounce_;
   const std::string node_id_;  // of this manager
   const std::shared_ptr<Histogram> round_times_;
-  const constraint::PlacementAffinity* const affinity_;  // may be null
+  const SidecarAffinity affinity_;
   Rankings rankings_;
   Strategy strategy_;
   PluginFilters filters_;

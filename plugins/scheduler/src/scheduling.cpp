@@ -318,7 +318,7 @@ void Scheduler::Write() {
   auto decisions = std::make_shared<std::vector<Decision>>(std::exchange(decisions_, {}));
   const auto apply = [now = ToTaskTime(context_.Now()), affinity = affinity_](Transaction& tx,
                                                                               Decision& decision) {
-    return Apply(tx, decision, now, affinity);
+    return Apply(tx, decision, now, &affinity);
   };
   const auto volumes = std::make_shared<std::vector<std::string>>(unused.begin(), unused.end());
   context_.Batch(

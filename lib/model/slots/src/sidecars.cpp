@@ -51,6 +51,13 @@ std::vector<TaskPtr> JoinerTasksOf(const Task& owner, const Reader& store) {
   return out;
 }
 
+bool MovesOwner(const Event& event) {
+  return event.task && event.old_task &&
+         (event.task->node_id != event.old_task->node_id ||
+          event.task->desired_state != event.old_task->desired_state) &&
+         model::Of(*event.task).Has(option::kShares);
+}
+
 bool MustFollowOwner(const Task& task, const Reader& store) {
   const model::Workload joiner = model::Of(task);
   if (!model::Joins(joiner) || joiner.IsJob()) return false;

@@ -18,6 +18,8 @@ std::vector<TaskPtr> OwnerTasksOf(const Task& joiner, const std::string& owner,
 // Returns the tasks of all joiners in the owner's slot, wanted or not. Jobs are left out.
 std::vector<TaskPtr> JoinerTasksOf(const Task& owner, const Reader& store);
 
+// Whether an owner's task has got its node, or is no longer wanted there.
+bool MovesOwner(const Event& event);
 // Whether the task must be replaced whatever its restart policy says, because it has lost its
 // owner's namespace: its node has stopped it for that reason, or the owner is on another node.
 bool MustFollowOwner(const Task& task, const Reader& store);
