@@ -5,7 +5,7 @@ swarm_add_plugin(agent
           src/task_connection.cpp src/task_hooks.cpp src/task_runner.cpp src/task_writer.cpp src/volume_mounts.cpp
           src/volume_reports.cpp src/volumes.cpp src/worker.cpp src/executor_choice.cpp
           src/executor_health.cpp src/stream_listener.cpp src/stream_server.cpp
-          src/usage_machine.cpp src/usage_reporter.cpp src/slot_order.cpp src/stray_tasks.cpp
+          src/usage_machine.cpp src/usage_reporter.cpp src/shared_namespaces.cpp src/slot_order.cpp src/stray_tasks.cpp
           src/data_guard.cpp src/volume_calls.cpp src/volume_sharing.cpp src/volume_stores.cpp src/volume_users.cpp
           src/disk_space.cpp src/node_conditions.cpp src/node_monitor.cpp src/manager_search.cpp
           src/restart_rules.cpp src/shutdown.cpp src/worker_reboot.cpp src/worker_restarts.cpp

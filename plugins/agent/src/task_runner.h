@@ -66,6 +66,9 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   Controller* controller() const { return controller_.get(); }
   pb::TaskState desired() const { return desired_; }
   bool is_stopping() const { return closing_ || desired_ >= pb::SHUTDOWN || !failure_.ok(); }
+  // The last Check of a step has kept it from being prepared or started.
+  bool is_held() const { return waited_; }
+  const std::string& task_id() const { return parts_.task_id; }
   const TaskSteps& steps() const { return parts_.steps; }
   Loop& loop() const { return parts_.loop; }
   const Clock& clock() const { return parts_.clock; }

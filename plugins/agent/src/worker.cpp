@@ -67,7 +67,7 @@ Worker::Worker(Parts parts)
     : parts_(std::move(parts)),
       sharing_(std::make_shared<VolumeSharing>(
           parts_.loop, parts_.weak_loop, VolumeStoresOf(parts_.executors),
-          [this](const std::string& id, bool changed) { OnVolumesLocated(id, changed); })),
+          [this](const std::string& id, bool changed) { ReviewTask(id, changed); })),
       guard_(std::make_shared<DataGuard>(parts_.loop, parts_.weak_loop, parts_.clock,
                                          VolumeStoresOf(parts_.executors),
                                          [this](const std::string& id) { Continue(id); })) {}
@@ -283,7 +283,7 @@ bool Worker::IsExternal(const std::string& executor) const {
   });
 }
 
-void Worker::OnVolumesLocated(const std::string& id, bool changed) {
+void Worker::ReviewTask(const std::string& id, bool changed) {
   const auto found = tasks_.find(id);
   if (found == tasks_.end() || !found->second.runner) return;
   pb::Task task;
@@ -430,6 +430,7 @@ Status Worker::Localize(const Entry& entry, pb::Task* task) const {
   }
   if (entry.slot_volumes != SlotVolumes::kNo) conditions::Set(entry.slot_volumes, task);
   sharing_->Apply(task);
+  namespaces_->Apply(task);
   return {};
 }
 

@@ -21,6 +21,7 @@
 #include "own_tasks_unit.h"
 #include "reboot_step.h"
 #include "restart_rules.h"
+#include "shared_namespaces.h"
 #include "slot_order.h"
 #include "stray_tasks.h"
 #include "swarm/bind.h"
@@ -157,6 +158,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   TaskSteps MakeSteps(const Entry& entry, const pb::Task& task);
   // Returns null if the task has no hooks.
   std::shared_ptr<TaskStep> MakeHooks(const Entry& entry, const pb::Task& task);
+  std::shared_ptr<SharedNamespaces> MakeSharedNamespaces();
   void EndInSteps(const std::string& id);
   Status CheckLogin(const std::string& id, bool starts) const;
   Status CheckAttachable(const std::string& id, bool starts) const;
@@ -169,7 +171,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   bool IsExternal(const std::string& executor) const;
   // Gives the runner this version of its task.
   void UpdateRunner(const Entry& entry, const pb::Task& task);
-  void OnVolumesLocated(const std::string& id, bool changed);
+  // Checks the task again. If `changed`, the result of Localize is new.
+  void ReviewTask(const std::string& id, bool changed);
   void ReportIfMissed(const pb::Task& stored);
   void TellKeepers();
   void TellNetworks();
@@ -206,6 +209,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   const std::shared_ptr<SlotOrder> slots_ = std::make_shared<SlotOrder>();
   const std::shared_ptr<VolumeSharing> sharing_;
   const std::shared_ptr<DataGuard> guard_;
+  const std::shared_ptr<SharedNamespaces> namespaces_ = MakeSharedNamespaces();
   std::unique_ptr<StrayTasks> strays_;  // only during Restore
   bool refusing_ = false;
   bool leaving_ = false;

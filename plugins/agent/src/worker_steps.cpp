@@ -70,6 +70,7 @@ TaskSteps Worker::MakeSteps(const Entry& entry, const pb::Task& task) {
       sharing_,             // it is known which executor has each of its local volumes
       parts_.volumes,       // its cluster volumes are mounted
       slots_,               // the earlier tasks of its slot have ended
+      namespaces_,          // it is known whose namespaces it enters
       guard_,               // the last Check, because a task that passes it counts as a writer
       std::make_shared<HealthPause>(parts_.clock),
       MakeHooks(entry, task),
@@ -102,6 +103,16 @@ std::shared_ptr<TaskStep> Worker::MakeHooks(const Entry& entry, const pb::Task& 
       TaskHooks::Parts{scope_, parts_.log.With("task.id", task.id()), entry.hooks, store,
                        [this] { return parts_.writer->written(); }},
       whole.spec().container());
+}
+
+std::shared_ptr<SharedNamespaces> Worker::MakeSharedNamespaces() {
+  const auto runner_of = [this](const std::string& id) {
+    const auto found = tasks_.find(id);
+    return found == tasks_.end() ? nullptr : found->second.runner.get();
+  };
+  return std::make_shared<SharedNamespaces>(
+      SharedNamespaces::Parts{parts_.loop, parts_.files, parts_.networks, runner_of,
+                              std::bind_front(&Worker::ReviewTask, this)});
 }
 
 const TaskSteps& Worker::StepsOf(const std::string& id) const {
