@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "bundle.h"
+#include "joins.h"
 #include "runtime_config.h"
 #include "supervisor/groups.h"
 #include "supervisor/workload.h"
@@ -98,6 +99,7 @@ class ContainerWorkload final : public supervisor::Workload {
 
   std::string Create(const Request& request, Created* created) override {
     if (std::string why = MountBundle(plan_, folder_); !why.empty()) return why;
+    if (std::string why = MountJoinedNamespaces(container_); !why.empty()) return why;
     if (std::string why = FindImageUser(plan_.user, plan_.groups, &user_); !why.empty()) return why;
     if (std::string why = config_.Write(user_); !why.empty()) return why;
     if (std::string why = supervisor::HandOver(request.streams, user_.uid); !why.empty())

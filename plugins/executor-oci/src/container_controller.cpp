@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "conditions/namespace_note.h"
 #include "container_setup.h"
+#include "joined_namespaces.h"
 #include "runtime_spec.h"
 #include "supervisor/log_driver.h"
 #include "supervisor/network_files.h"
@@ -42,7 +44,8 @@ ContainerController::ContainerController(std::shared_ptr<supervisor::ProcessCore
 Status ContainerController::Update(const pb::Task& task) noexcept {
   SWARM_RETURN_IF_ERROR(CheckContainerTask(task, core().rules(), *host_));
   Post([this, task = task]() mutable {
-    const bool same = task.spec().SerializeAsString() == task_.spec().SerializeAsString();
+    const bool same = task.spec().SerializeAsString() == task_.spec().SerializeAsString() &&
+                      conditions::NamespaceNoteOf(task) == conditions::NamespaceNoteOf(task_);
     setup_is_current_ = setup_is_current_ && same;
     task_ = std::move(task);
   });
@@ -55,6 +58,11 @@ void ContainerController::OnPrepare() {
 
 void ContainerController::OnStart() {
   WithPlan([this] {
+    if (const Status linked = Launched() ? Status() : LinkNameFiles(task_, core().rules());
+        !linked.ok()) {
+      return Finish(linked.code() == Code::kUnavailable ? StepResult::Retry(linked)
+                                                        : StepResult::Failed(linked));
+    }
     image_.reset();
     ProcessController::OnStart();
   });
@@ -129,6 +137,7 @@ Status ContainerController::Plan() {
   SWARM_ASSIGN_OR_RETURN(setup.plan.container,
                          DescribeContainer(task, setup.plan, core().rules(), *host_));
   setup.plan.container.layers = image_->layers;
+  PlanJoinedNamespaces(task, core().rules(), &setup.plan);
   SWARM_RETURN_IF_ERROR(WriteTaskFiles(task, setup.plan));
   Take(std::move(setup));
   setup_is_current_ = true;

@@ -145,10 +145,14 @@ template <class Archive, IsA<RuntimeMount> T>
 void Fields(Archive& a, T& m) {
   All(a, m.target, m.type, m.source, m.options);
 }
+template <class Archive, IsA<PlanJoin> T>
+void Fields(Archive& a, T& j) {
+  All(a, j.name, j.task_id, j.pid);
+}
 template <class Archive, IsA<PlanContainer> T>
 void Fields(Archive& a, T& c) {
   All(a, c.id, c.runtime, c.runtime_root, c.layers, c.config, c.process, c.privileged_process,
-      c.mounts, c.init, c.terminal);
+      c.mounts, c.init, c.terminal, c.joins);
 }
 template <class Archive, IsA<Plan> T>
 void Fields(Archive& a, T& p) {

@@ -80,6 +80,13 @@ struct RuntimeMount {
   std::vector<std::string> options;
 };
 
+// A namespace of another task that a container enters.
+struct PlanJoin {
+  std::string name;  // as in /proc/PID/ns
+  std::string task_id;
+  std::int64_t pid = 0;
+};
+
 // What an OCI runtime needs beyond the plan's other fields. `config` and `process` are JSON objects
 // of the runtime specification. They lack what depends on the image's files.
 struct PlanContainer {
@@ -93,6 +100,7 @@ struct PlanContainer {
   std::vector<RuntimeMount> mounts;  // in the order of mounting
   std::vector<std::string> init;     // arguments that precede the task's command
   bool terminal = false;
+  std::vector<PlanJoin> joins;
 };
 
 struct Plan {
