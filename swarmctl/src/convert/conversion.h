@@ -73,6 +73,11 @@ Status ConvertPreStart(Conversion& all, Drafts& drafts);
 // Returns the service key of the job for a `pre_start` step. `number` begins at 1.
 std::string KeyOfPreStartStep(const std::string& service, std::size_t number);
 
+// namespaces.cpp: whether the value of `network_mode`, `pid` or `ipc` is service:… or container:….
+bool NamesOtherService(const Fields& given);
+// Converts these values. Call it when the services and their steps are complete.
+Status ConvertNamespaces(Drafts& drafts);
+
 // deployment.cpp: turns a service into a job, because another service waits for it to complete.
 void MakeJob(Conversion& all, ServiceDraft& service);
 

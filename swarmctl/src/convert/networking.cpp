@@ -94,14 +94,7 @@ Status ConvertPorts(Conversion& all, ServiceDraft& service) {
 Status ConvertNetworking(Conversion& all, ServiceDraft& service) {
   SWARM_RETURN_IF_ERROR(ConvertPorts(all, service));
   const Fields mode = service.fields["network_mode"];
-  if (mode.text().starts_with("service:") || mode.text().starts_with("container:")) {
-    // Refuse rather than ignore the key: it often serves to send all of a service's traffic through
-    // the other service's VPN.
-    return mode.Error(
-        service.Path("network_mode") +
-        ": tasks cannot share their network interfaces; run both programs in one service, or put "
-        "both services on one network");
-  }
+  if (NamesOtherService(mode)) return Status::Ok();
   if (!mode.text().empty()) return ConvertNetworkMode(all, mode, service);
   const auto networks = service.fields["networks"].entries();
   if (networks.empty()) return JoinNetwork(all, "default", Fields(), service);

@@ -152,6 +152,7 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   SWARM_RETURN_IF_ERROR(LinkNeeds(all, drafts));
   SWARM_RETURN_IF_ERROR(ConvertAliases(all, drafts));
   SWARM_RETURN_IF_ERROR(ConvertPreStart(all, drafts));
+  SWARM_RETURN_IF_ERROR(ConvertNamespaces(drafts));
   for (const config::Entry& entry : entries) {
     SWARM_RETURN_IF_ERROR(AddInOrder(entry.key, drafts, &stack));
   }

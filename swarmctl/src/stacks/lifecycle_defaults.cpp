@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/namespaces.h"
 #include "model/service.h"
 
 namespace swarm::ctl {
@@ -40,7 +41,9 @@ void AddLifecycleDefaults(convert::Stack* stack) {
     TurnOnByDefault(option::kMayStartUnhealthy, &service.spec);
     const model::Service wanted = model::Of(service.spec);
     if (wanted.IsJob() || !wanted.HasVisitors()) continue;
-    if (!model::HasHealthCheck(wanted.task()) && !wanted.HasHostPort())
+    // The ports of a shared network may belong to a joiner, which starts after its owner.
+    if (!model::HasHealthCheck(wanted.task()) && !wanted.HasHostPort() &&
+        !model::HasSharedNetwork(wanted))
       TurnOnByDefault(option::kAwaitPorts, &service.spec);
     if (!service.has_update_order && !IsOnHostNetwork(wanted) && !wanted.HoldsSomethingAlone())
       StartFirstByDefault(&service);

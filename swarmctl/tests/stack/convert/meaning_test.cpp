@@ -54,9 +54,6 @@ TEST_F(ConvertTest, NetworkModesThatNameNoNetwork) {
   EXPECT_EQ(none.task().container().labels().at("swarm.network-mode"), "none");
   EXPECT_EQ(none.task().networks_size() + none.endpoint().ports_size(), 0);
   EXPECT_THAT(warnings_, ElementsAre(HasSubstr("ports has no effect")));
-  for (const char* keys : {"network_mode: 'service:vpn'", "network_mode: 'container:vpn'"}) {
-    EXPECT_THAT(ErrorOf(Web(keys)), HasSubstr("cannot share"));
-  }
 }
 
 TEST_F(ConvertTest, ADotInANetworksNameBecomesAHyphen) {
