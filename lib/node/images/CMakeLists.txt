@@ -15,7 +15,7 @@ pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
 add_executable(swarm-unpack
   helper/decompressor.cpp helper/input.cpp helper/layer_stack.cpp helper/layer_writer.cpp helper/swarm_unpack.cpp
   helper/pack.cpp helper/progress.cpp helper/system.cpp)
-target_include_directories(swarm-unpack PRIVATE src)
+target_include_directories(swarm-unpack PRIVATE include src)
 target_link_libraries(swarm-unpack
   PRIVATE swarm_tar PkgConfig::isal PkgConfig::zstd OpenSSL::Crypto swarm_basics swarm_warnings)
 install(TARGETS swarm-unpack RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
@@ -24,7 +24,7 @@ add_dependencies(swarm_image_store swarm-unpack)
 if(SWARM_TESTS)
   # Makes images and their archives for tests.
   add_library(swarm_test_images STATIC tests/image_builder.cpp)
-  target_include_directories(swarm_test_images PUBLIC tests PRIVATE src)
+  target_include_directories(swarm_test_images PUBLIC tests PRIVATE include src)
   target_link_libraries(swarm_test_images
     PRIVATE swarm::core swarm_basics swarm_tar OpenSSL::Crypto swarm_warnings)
   swarm_add_test(image_store_test LABEL unit TSAN WAITS

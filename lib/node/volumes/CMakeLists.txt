@@ -22,12 +22,17 @@ swarm_add_library(swarm_lenient_writers SOURCES src/lenient_writers.cpp LINK swa
 swarm_add_library(swarm_disk_volumes SOURCES src/disk_volumes.cpp src/helper.cpp src/prober.cpp src/size_cache.cpp
   LINK swarm_volume_mounts swarm_base swarm_task_io)
 
+# copied_files.h: for swarmctl and swarm-volume.
+add_library(swarm_copied_files STATIC src/copied_files.cpp)
+target_include_directories(swarm_copied_files PUBLIC include)
+target_link_libraries(swarm_copied_files PUBLIC swarm_images_role swarm_basics OpenSSL::Crypto PRIVATE swarm_warnings)
+
 add_executable(swarm-volume
-  program/checksum.cpp program/database_users.cpp
+  program/checksum.cpp program/database_users.cpp program/delivery.cpp
   program/exchange.cpp program/file_index.cpp program/freezer.cpp program/import.cpp program/measure.cpp program/probe.cpp
   program/snapshot.cpp program/swarm_volume.cpp program/tree_copy.cpp program/tree_writer.cpp program/unpack.cpp)
 target_include_directories(swarm-volume PRIVATE include ${PROJECT_SOURCE_DIR}/core/include)
-target_link_libraries(swarm-volume PRIVATE swarm_basics swarm_tar swarm_warnings)
+target_link_libraries(swarm-volume PRIVATE swarm_basics swarm_copied_files swarm_tar swarm_warnings)
 install(TARGETS swarm-volume RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(swarm_disk_volumes swarm-volume)
 

@@ -408,6 +408,11 @@ Status Check(Lookups& lookups, const swarmd::v1::ExportLocalVolumeRequest& reque
   return CheckOwnVolume(lookups, request.name());
 }
 
+Status Check(Lookups& lookups, const swarmd::v1::InspectCopiedVolumeRequest& request,
+             Payload* /*payload*/) {
+  return CheckOwnVolume(lookups, request.name());
+}
+
 Status Check(Lookups& lookups, const swarmd::v1::ImportLocalVolumeRequest& request,
              Payload* /*payload*/) {
   for (const swarmd::v1::LocalVolume& copy : request.restored()) {
@@ -499,9 +504,9 @@ RequestCheck CheckFor(const google::protobuf::Descriptor& request) {
                     swarmd::v1::TaskStreamRequest, swarmd::v1::ListRecordsRequest,
                     swarmd::v1::LoadImagesRequest, swarmd::v1::RemoveImageRequest,
                     swarmd::v1::CreateLocalVolumeRequest, swarmd::v1::LocalVolumeRequest,
-                    swarmd::v1::ExportLocalVolumeRequest, swarmd::v1::ImportLocalVolumeRequest,
-                    swarmd::v1::MoveLocalVolumeRequest, swarmd::v1::CopyLocalVolumeRequest,
-                    swarmd::v1::DataPlanRequest>(request);
+                    swarmd::v1::ExportLocalVolumeRequest, swarmd::v1::InspectCopiedVolumeRequest,
+                    swarmd::v1::ImportLocalVolumeRequest, swarmd::v1::MoveLocalVolumeRequest,
+                    swarmd::v1::CopyLocalVolumeRequest, swarmd::v1::DataPlanRequest>(request);
 }
 
 LaterCheck LaterCheckFor(const google::protobuf::Descriptor& request) {

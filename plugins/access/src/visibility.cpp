@@ -275,7 +275,11 @@ Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListIma
   out->set_has_nodes_without_pins(in.has_nodes_without_pins());
   const Ownership names(from);
   for (const v1::Image& image : in.images()) {
-    if (from.caller.stacks.empty() || names.SeesImage(image.name())) *out->add_images() = image;
+    if (!from.caller.stacks.empty() && !names.SeesImage(image.name())) continue;
+    v1::Image& shown = *out->add_images() = image;
+    if (image.files_digest().empty() || from.caller.role == Role::kAdmin) continue;
+    if (from.caller.role == Role::kViewer || !names.OwnsImage(image.name()))
+      shown.clear_files_digest();
   }
   return Status::Ok();
 }

@@ -34,7 +34,8 @@ bool TakesSnapshot(const Asked& r) { return AsksFor(r, Asked::SNAPSHOT, Asked::I
 // Whether the helper program swarm-volume performs the action.
 bool IsFileOperation(const Asked& r) {
   return TakesSnapshot(r) || ChangesFiles(r) ||
-         AsksFor(r, Asked::CHANGES, Asked::CHECKSUM, Asked::READ, Asked::EXCHANGE_CHECK);
+         AsksFor(r, Asked::CHANGES, Asked::CHECKSUM, Asked::READ, Asked::EXCHANGE_CHECK,
+                 Asked::COPIED);
 }
 
 // Returns the action's past participle for messages, or "" if it may run beside any other action.

@@ -89,6 +89,17 @@ Async<Status> Operation::Export(const api::ExportLocalVolumeRequest& request) {
   co_return co_await Stream(&plan_.sources.front(), nullptr, false, snapshot_id_);
 }
 
+Async<Status> Operation::InspectCopied(const api::InspectCopiedVolumeRequest& request) {
+  constexpr std::size_t kLongestList = std::size_t{256} * 1024;
+  if (request.paths().size() > kLongestList)
+    co_return {Code::kInvalidArgument, "the list of paths has more than 256 KiB"};
+  SWARM_CO_RETURN_IF_ERROR(co_await Begin(std::bind_back(BeginInspection, request)));
+  NodeRequest asked = RequestAbout(plan_.sources.front(), NodeRequest::COPIED);
+  asked.set_blocks(request.paths());
+  Transfer transfer(context_, scope_, {calls_.Open(asked), {}, client_}, progress_);
+  co_return co_await transfer.Run();
+}
+
 Async<Status> Operation::Import(const api::ImportLocalVolumeRequest& request) {
   if (!request.data().empty() || request.end_of_input())
     co_return {Code::kInvalidArgument, "the first request of an import must not have input"};

@@ -37,6 +37,7 @@ class Operation {
   Async<Status> Remove(const api::LocalVolumeRequest& request);
   Async<Status> Forget(const api::LocalVolumeRequest& request);
   Async<Status> Export(const api::ExportLocalVolumeRequest& request);
+  Async<Status> InspectCopied(const api::InspectCopiedVolumeRequest& request);
   Async<Status> Import(const api::ImportLocalVolumeRequest& request);
   Async<Status> Restore(const api::ImportLocalVolumeRequest& request);
   Async<Status> Move(const api::MoveLocalVolumeRequest& request);

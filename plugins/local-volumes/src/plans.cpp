@@ -377,6 +377,12 @@ Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& r
   return Plan{.sources = {copy}, .locked = false, .in_use = in_use};
 }
 
+Result<Plan> BeginInspection(Transaction& tx, const api::InspectCopiedVolumeRequest& request) {
+  SWARM_ASSIGN_OR_RETURN(const Copy copy, ChooseCopy(tx, request.name(), request.node_id(), true));
+  SWARM_RETURN_IF_ERROR(Cannot("read", copy, WhyUnreadable(tx, copy)));
+  return Plan{.sources = {copy}, .locked = false};
+}
+
 Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                          WallTime now) {
   SWARM_RETURN_IF_ERROR(CheckName(request.name()));

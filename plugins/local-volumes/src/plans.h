@@ -38,6 +38,7 @@ Result<Plan> BeginCreate(Transaction& tx, const api::CreateLocalVolumeRequest& r
 Result<Plan> BeginRemove(Transaction& tx, const api::LocalVolumeRequest& request);
 Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& request,
                          WallTime now);
+Result<Plan> BeginInspection(Transaction& tx, const api::InspectCopiedVolumeRequest& request);
 Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                          WallTime now);
 // Checks a move, chooses the target node and locks the copies. It does not stop the volume's tasks

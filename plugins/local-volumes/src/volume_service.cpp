@@ -88,6 +88,7 @@ void VolumeService::Begin(const ViewPtr& view) {
   Serve(Methods::kRemoveLocalVolume, &Operation::Remove);
   Serve(Methods::kForgetLocalVolume, &Operation::Forget);
   Serve(Methods::kExportLocalVolume, &Operation::Export);
+  Serve(Methods::kInspectCopiedVolume, &Operation::InspectCopied);
   Serve(Methods::kImportLocalVolume, &Operation::Import);
   Serve(Methods::kRestoreLocalVolumes, &Operation::Restore);
   Serve(Methods::kMoveLocalVolume, &Operation::Move);

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "decompressor.h"
-#include "sha256.h"
+#include "images/sha256.h"
 #include "tar/reader.h"
 
 namespace swarm::images::helper {

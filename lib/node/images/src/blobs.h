@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "disk.h"
+#include "images/sha256.h"
 #include "registry/client.h"
-#include "sha256.h"
 #include "swarm/files.h"
 #include "swarm/status.h"
 

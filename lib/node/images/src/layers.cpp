@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/child_process.h"
-#include "sha256.h"
+#include "images/sha256.h"
 
 namespace swarm::images {
 

@@ -9,7 +9,7 @@
 #include <memory>
 #include <sstream>
 
-#include "sha256.h"
+#include "images/sha256.h"
 #include "swarm/check.h"
 
 namespace swarm::images::test {

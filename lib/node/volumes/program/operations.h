@@ -53,8 +53,11 @@ helper::Summary ChecksumOf(const std::string& folder);
 void Exchange(const std::string& parent, const helper::Exchange& request);
 void MeasureFolders(std::span<const std::string> paths);
 void ProbeFolders(std::span<const std::string> paths,
-                  std::string (&text_of)(const helper::Finding&));
+                  std::string (*text_of)(const helper::Finding&));
 void Import(const std::string& parent, const std::string& target);
+void Deliver(const std::string& parent, const helper::Deliver& request);
+void Unlink(const std::string& parent, const helper::Unlink& request);
+void PrintCopied(const std::string& folder);
 void Sweep(const std::string& parent);
 // Unpacks standard input into `folder`, which becomes the root of this process. `replaced` is the
 // folder whose place it will take.

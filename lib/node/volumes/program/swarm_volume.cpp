@@ -94,6 +94,9 @@ struct Performer {
   void operator()(const helper::Read& source) const { ReadIndexed(source.folder, WorkOf(source)); }
   void operator()(const helper::Snapshot& snapshot) const { HoldSnapshot(parent, snapshot); }
   void operator()(const helper::Exchange& exchange) const { Exchange(parent, exchange); }
+  void operator()(const helper::Deliver& request) const { Deliver(parent, request); }
+  void operator()(const helper::Unlink& request) const { Unlink(parent, request); }
+  void operator()(const helper::Copied& request) const { PrintCopied(request.folder); }
 
   void operator()(const helper::Note& note) const {
     alarm(kIdleSeconds);

@@ -46,6 +46,8 @@ Result<helper::Operation> HelperOperationFor(const NodeVolumeRequest& request,
     const helper::Source source{folders.front(), id, position};
     if (action == NodeVolumeRequest::EXPORT) return Operation(helper::Export{source});
     if (action == NodeVolumeRequest::CHECKSUM) return Operation(helper::Checksum{source});
+    if (action == NodeVolumeRequest::COPIED && id.empty())
+      return Operation(helper::Copied{source.folder});
     if (action == NodeVolumeRequest::PATCH && id.empty())
       return Operation(helper::Patch{source.folder});
     if (action == NodeVolumeRequest::CHANGES && !id.empty())

@@ -163,8 +163,36 @@ struct Exchange {
   bool only_checks = false;
 };
 
+// Delivers a copy of a project's files to a volume (copied_files.h), unless the service has done so
+// already. If `subpath` is a file, it prints a path at which the task can mount that file.
+struct Deliver {
+  static constexpr const char* kName = "deliver";
+  auto Fields(this auto& m) {
+    return std::tie(m.folder, m.source, m.copy, m.service, m.subpath, m.link);
+  }
+  std::string folder;
+  std::string source;  // a folder, or a file that gets the name `subpath`
+  std::string copy;    // the image that has `source`
+  std::string service;
+  std::string subpath;
+  std::string link;  // a name that is unique on the node
+};
+
+// Removes the path that Deliver has printed.
+struct Unlink {
+  static constexpr const char* kName = "unlink";
+  auto Fields(this auto& m) { return std::tie(m.link); }
+  std::string link;
+};
+
+struct Copied {
+  static constexpr const char* kName = "copied";
+  auto Fields(this auto& m) { return std::tie(m.folder); }
+  std::string folder;
+};
+
 using Operation = std::variant<Sweep, Measure, Probe, Note, Export, Checksum, Changes, Read, Import,
-                               Patch, Snapshot, Exchange>;
+                               Patch, Snapshot, Exchange, Deliver, Unlink, Copied>;
 
 struct Request {
   auto Fields(this auto& m) { return std::tie(m.parent, m.operation); }
