@@ -5,6 +5,7 @@
 
 #include "conditions/task_notes.h"
 #include "conditions/task_status.h"
+#include "model/service.h"
 #include "volume_users.h"
 #include "volumes/expectation.h"
 #include "volumes/task_mounts.h"
@@ -60,6 +61,8 @@ void DataGuard::Add(const pb::Task& task, const Circumstances& circumstances) {
   user.writer = {service, container, conditions::IsStrictWriter(task.annotations())};
   user.writes_folder = std::ranges::any_of(
       user.written, [](const auto& data) { return data.first.starts_with('/'); });
+  user.awaits_predecessor =
+      model::Of(task).Value(option::kStopFirstWithData) && !model::Of(task).IsDisposable();
   user.desired = task.desired_state();
   tasks_[task.id()] = std::move(user);
   // A task that was waiting for data when swarmd stopped is also in the state STARTING, but does
@@ -156,6 +159,11 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
                 "the other service, or mount it read-only");
   }
   if (user.writer.shares || other.writer.shares) return Status::Ok();
+  if (user.awaits_predecessor && other.name == user.name) {
+    const auto kept = std::ranges::find_if(
+        first, end, [](const auto& volume) { return !volume.second.probe().temporary(); });
+    if (kept != end) return wait(kept->second.name(), "");
+  }
   const bool same_service = user.service_id == other.service_id;
   const bool same_program = same_service || user.writer.program == other.writer.program;
   const bool replaces_other =

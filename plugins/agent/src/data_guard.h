@@ -44,7 +44,8 @@ class DataGuard final : public TaskStep, public std::enable_shared_from_this<Dat
     std::string service_id;
     volumes::Writer writer;
     bool writes_folder = false;
-    bool writes = false;  // the task may be running
+    bool awaits_predecessor = false;  // option::kStopFirstWithData
+    bool writes = false;              // the task may be running
     // The identity that a probe must find, by the name of the volume or folder.
     conditions::Expectations expected;
     // The data that the task mounts writable, from WrittenDataOf. The anonymous volumes of its slot

@@ -5,13 +5,14 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/encoding.h"
 #include "base/strings.h"
-#include "conditions/task_status.h"
+#include "conditions/task_notes.h"
 #include "mesh/ports.h"
 #include "model/service.h"
 #include "task_runner.h"
@@ -23,6 +24,17 @@ constexpr Duration kShortestPortPause = std::chrono::milliseconds(100);
 constexpr Duration kLongestPortPause = std::chrono::seconds(5);
 constexpr Duration kClosedTimeout = std::chrono::seconds(10);
 constexpr Duration kStartTimeout = std::chrono::minutes(2);
+// How long the kernel's table may be unreadable because the process has just exited. The exit is
+// reported within that time, so the task never seems to serve.
+constexpr Duration kTimeToNoticeExit = std::chrono::seconds(2);
+
+using conditions::Ports;
+using conditions::TaskReason;
+
+Ports PortsExcept(Ports ports, const Ports& others) {
+  std::erase_if(ports, [&others](std::uint16_t port) { return others.contains(port); });
+  return ports;
+}
 
 struct TcpListener {
   std::uint16_t port;
@@ -73,10 +85,10 @@ bool ReadListeners(FileSystem& files, const std::string& path, std::set<TcpListe
 }
 
 std::string ClosedPortText(std::uint16_t port, const std::set<TcpListener>& listeners,
-                           bool is_loopback_only) {
+                           bool is_loopback_only, bool is_of_domain) {
   constexpr std::size_t kMostListeners = 4;
   std::string text = conditions::TextOf(conditions::TaskReason::kClosedPort) +
-                     std::to_string(port) + " of its domain";
+                     std::to_string(port) + (is_of_domain ? " of its domain" : "");
   if (listeners.empty()) return text + ", and listens on no other";
   std::size_t count = 0;
   for (const TcpListener& listener : listeners) {
@@ -86,24 +98,52 @@ std::string ClosedPortText(std::uint16_t port, const std::set<TcpListener>& list
         .append(":")
         .append(std::to_string(listener.port));
   }
-  return text + (is_loopback_only ? "; make it listen on 0.0.0.0"
-                                  : "; check the port in the label swarm.domain");
+  if (is_loopback_only) return text + "; make it listen on 0.0.0.0";
+  return text + (is_of_domain ? "; check the port in the label swarm.domain"
+                              : "; check the service's ports");
+}
+
+// Leaves a message alone that says something else, such as that the task was restarted.
+void SetStartedMessage(const Ports& idle, pb::TaskStatus* status) {
+  const TaskReason reason = conditions::ReasonOfMessage(status->message());
+  if (reason != TaskReason::kStarted && reason != TaskReason::kClosedPort &&
+      reason != TaskReason::kIdlePorts)
+    return;
+  status->set_message(idle.empty() ? conditions::TextOf(TaskReason::kStarted)
+                                   : conditions::TextOf(TaskReason::kIdlePorts) +
+                                         conditions::PortsText(idle));
 }
 
 }  // namespace
 
 std::unique_ptr<PortCheck> PortCheck::For(const pb::Task& task, FileSystem& files) {
-  std::set<std::uint16_t> ports;
-  for (const auto& [target, of_mesh] : mesh::MeshPortsOf(task.endpoint())) ports.insert(target);
-  if (ports.empty() || !model::Of(task).Value(option::kCheckPorts)) return nullptr;
-  return std::make_unique<PortCheck>(files, std::move(ports), model::HasHealthCheck(task.spec()));
+  const model::Workload service = model::Of(task);
+  if (!service.Value(option::kCheckPorts)) return nullptr;
+  Wanted wanted{.is_started = model::HasHealthCheck(task.spec()),
+                .may_start_slowly = service.Value(option::kMayStartUnhealthy)};
+  for (const auto& [target, of_mesh] : mesh::MeshPortsOf(task.endpoint()))
+    wanted.of_domains.insert(target);
+  // After a restart of swarmd, the task may have taken over long ago.
+  const pb::TaskStatus& status = task.status();
+  if (status.state() < pb::RUNNING || conditions::AwaitsPort(status.state(), status.message())) {
+    wanted.awaited = conditions::ParsePorts(
+        conditions::NoteOf(task.annotations(), conditions::SlotNote::kAwaitsPorts));
+  }
+  // Any stack's next deployment may add option::kAwaitPorts.
+  if (!service.stack().empty() || service.Value(option::kAwaitPorts)) {
+    for (const pb::PortConfig& port : task.endpoint().ports()) {
+      if (port.protocol() == pb::PortConfig::TCP && port.publish_mode() == pb::PortConfig::INGRESS)
+        wanted.published.insert(port.target_port());
+    }
+  }
+  if (wanted.of_domains.empty() && wanted.awaited.empty() && wanted.published.empty())
+    return nullptr;
+  return std::make_unique<PortCheck>(files, std::move(wanted));
 }
 
-PortCheck::PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started)
-    : files_(files), ports_(std::move(ports)), has_finished_starting_(is_started) {}
-
 void PortCheck::Amend(TaskRunner& task, const StepResult& /*result*/, pb::TaskStatus* status) {
-  if (status->state() == pb::RUNNING && !task.is_stopping())
+  if (status->state() != pb::RUNNING || task.is_stopping()) return;
+  if (!wanted_.of_domains.empty() || !wanted_.awaited.empty() || !wanted_.published.empty())
     LookAfter(task, Look(task.clock().SteadyNow(), status));
 }
 
@@ -114,34 +154,65 @@ void PortCheck::LookAfter(TaskRunner& task, Duration delay) {
   });
 }
 
+Ports PortCheck::Missing(const Ports& open, SteadyTime now) {
+  Ports missing = PortsExcept(wanted_.awaited, open);
+  if (missing.size() < wanted_.awaited.size() && !partly_open_since_) partly_open_since_ = now;
+  // The new version may have given up one of several ports, such as that of a debugger.
+  if (partly_open_since_ && now - *partly_open_since_ >= kClosedTimeout) missing.clear();
+  if (missing.empty()) wanted_.awaited.clear();
+  missing.merge(PortsExcept(wanted_.of_domains, open));
+  return missing;
+}
+
 Duration PortCheck::Look(SteadyTime now, pb::TaskStatus* status) {
+  if (!first_look_) first_look_ = now;
+  const auto pause_after = [now](SteadyTime since) {
+    return std::clamp<Duration>((now - since) / 8, kShortestPortPause, kLongestPortPause);
+  };
   const std::string table = "/proc/" + std::to_string(status->container().pid()) + "/net/tcp";
   std::set<TcpListener> listeners;
-  if (!ReadListeners(files_, table, &listeners)) return kLongestPortPause;
+  if (ReadListeners(files_, table, &listeners)) {
+    has_read_table_ = true;
+  } else if (wanted_.awaited.empty() || now - *first_look_ >= kTimeToNoticeExit) {
+    // A table that was never readable must not hold the task back.
+    if (!wanted_.awaited.empty() && !has_read_table_) {
+      wanted_.awaited.clear();
+      SetStartedMessage({}, status);
+    }
+    return kLongestPortPause;
+  }
   // A kernel without IPv6 lacks the file.
   (void)ReadListeners(files_, table + "6", &listeners);
-  std::set<std::uint16_t> closed = ports_;
+  Ports open;
   for (const TcpListener& listener : listeners) {
-    if (!listener.is_loopback()) closed.erase(listener.port);
+    if (!listener.is_loopback()) open.insert(listener.port);
   }
-  const bool has_failed = conditions::IsUnready(status->state(), status->err());
-  if (closed.empty()) {
-    if (conditions::AwaitsPort(status->state(), status->message()))
-      status->set_message(conditions::TextOf(conditions::TaskReason::kStarted));
-    if (has_failed) status->clear_err();
-    has_finished_starting_ = true;
+  const Ports missing = Missing(open, now);
+  const TaskReason error = conditions::ReasonOfError(status->err());
+  const bool has_failed = error == TaskReason::kClosedPort;
+  if (missing.empty()) {
+    wanted_.published = PortsExcept(std::move(wanted_.published), open);
+    SetStartedMessage(wanted_.published, status);
+    if (has_failed || error == TaskReason::kUnhealthySinceStart) status->clear_err();
+    wanted_.is_started = true;
     closed_since_.reset();
-    return kLongestPortPause;
+    return wanted_.published.empty() ? kLongestPortPause : pause_after(*first_look_);
   }
   if (!closed_since_) closed_since_ = now;
   const Duration lasted = now - *closed_since_;
-  const bool is_loopback_only =
-      std::ranges::count(listeners, *closed.begin(), &TcpListener::port) > 0;
-  status->set_message(ClosedPortText(*closed.begin(), listeners, is_loopback_only));
-  if (has_failed ||
-      lasted >= (has_finished_starting_ || is_loopback_only ? kClosedTimeout : kStartTimeout))
-    status->set_err(status->message());
-  return std::clamp(lasted / 8, kShortestPortPause, kLongestPortPause);
+  const std::uint16_t port = *missing.begin();
+  const bool is_loopback_only = std::ranges::contains(listeners, port, &TcpListener::port);
+  status->set_message(
+      ClosedPortText(port, listeners, is_loopback_only, wanted_.of_domains.contains(port)));
+  const bool is_starting = !wanted_.is_started && !is_loopback_only;
+  if (has_failed || lasted >= (is_starting ? kStartTimeout : kClosedTimeout)) {
+    // With this beginning the service shows as failing, but its update keeps waiting.
+    const bool is_excused = is_starting && wanted_.may_start_slowly && !has_failed;
+    status->set_err(
+        (is_excused ? conditions::TextOf(TaskReason::kUnhealthySinceStart) + ": " : "") +
+        status->message());
+  }
+  return pause_after(*closed_since_);
 }
 
 }  // namespace swarm::agent

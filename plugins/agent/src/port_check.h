@@ -1,13 +1,14 @@
-// Finds out whether a task listens on the ports of its domains. It reads the kernel's tables, so
-// the application sees no connection, and the message can say where the task listens instead.
+// Finds out whether a task listens on its ports. It reads the kernel's tables, so the application
+// sees no connection, and the message can say where the task listens instead.
 // Threading: [loop].
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
+#include <utility>
 
+#include "conditions/task_status.h"
 #include "swarm/files.h"
 #include "swarm/runtime.h"
 #include "task_step.h"
@@ -16,11 +17,21 @@ namespace swarm::agent {
 
 class PortCheck final : public TaskStep {
  public:
+  struct Wanted {
+    conditions::Ports of_domains = {};
+    // The task serves only once it listens on these, because its predecessor did.
+    conditions::Ports awaited = {};
+    // The status names those that are closed, so that a successor does not wait for them.
+    conditions::Ports published = {};
+    // The task has a health check. RUNNING then means that it has finished starting, so a closed
+    // port counts as an error sooner.
+    bool is_started = false;
+    bool may_start_slowly = false;  // option::kMayStartUnhealthy
+  };
+
   // Returns null if the task has nothing to check.
   static std::unique_ptr<PortCheck> For(const pb::Task& task, FileSystem& files);
-  // `is_started` is true if the task has a health check. RUNNING then means that it has finished
-  // starting, so a closed port counts as an error sooner.
-  PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started);
+  PortCheck(FileSystem& files, Wanted wanted) : files_(files), wanted_(std::move(wanted)) {}
 
   void OnBegin(TaskRunner& task) override { LookAfter(task, Duration::zero()); }
   // The first report of a running task must not pass for one with open ports.
@@ -33,10 +44,14 @@ class PortCheck final : public TaskStep {
 
  private:
   void LookAfter(TaskRunner& task, Duration delay);
+  // Returns the ports that keep the task from serving, and forgets those that no longer matter.
+  conditions::Ports Missing(const conditions::Ports& open, SteadyTime now);
 
   FileSystem& files_;
-  const std::set<std::uint16_t> ports_;
-  bool has_finished_starting_;
+  Wanted wanted_;
+  bool has_read_table_ = false;
+  std::optional<SteadyTime> first_look_;
+  std::optional<SteadyTime> partly_open_since_;
   std::optional<SteadyTime> closed_since_;
   std::unique_ptr<Timer> timer_;
 };

@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
 #include "task_runner.h"
 
 namespace swarm::agent {
@@ -15,10 +17,28 @@ constexpr Duration kLongestDisconnection = std::chrono::seconds(4);
 
 }  // namespace
 
-Async<Status> TaskConnection::AfterStart(TaskRunner& /*task*/) {
+TaskConnection::TaskConnection(TaskNetworks& networks, const pb::Task& task)
+    : networks_(networks),
+      task_id_(task.id()),
+      awaits_ports_(
+          !conditions::NoteOf(task.annotations(), conditions::SlotNote::kAwaitsPorts).empty()),
+      known_(task.status().state() == pb::RUNNING) {}
+
+Async<Status> TaskConnection::AfterStart(TaskRunner& task) {
   known_ = true;
-  networks_.Announce(task_id_);
+  const pb::TaskStatus& status = task.status();
+  is_held_ = awaits_ports_ && (status.state() != pb::RUNNING ||
+                               conditions::AwaitsPort(status.state(), status.message()));
+  if (!is_held_) networks_.Announce(task_id_);
   co_return {};
+}
+
+void TaskConnection::Amend(TaskRunner& task, const StepResult& /*result*/, pb::TaskStatus* status) {
+  if (!is_held_ || task.is_stopping() || status->state() != pb::RUNNING ||
+      conditions::AwaitsPort(status->state(), status->message()))
+    return;
+  is_held_ = false;
+  networks_.Announce(task_id_);
 }
 
 Async<Status> TaskConnection::BeforeStop(TaskRunner& task) {

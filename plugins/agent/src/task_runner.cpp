@@ -66,6 +66,14 @@ void TaskRunner::OnProgress(std::string text) {
     status_.set_err(base::StatusText(text));
     return Publish(before);
   }
+  if (conditions::ReasonOfMessage(text) == conditions::TaskReason::kStarted) {
+    // The executor says that a task which was kept despite its health check has recovered.
+    if (conditions::ReasonOfError(status_.err()) != conditions::TaskReason::kUnhealthyButKept)
+      return;
+    const pb::TaskStatus before = status_;
+    status_.clear_err();
+    return Publish(before);
+  }
   ShowProgress(std::move(text));
 }
 

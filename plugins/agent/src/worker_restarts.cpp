@@ -60,6 +60,8 @@ std::optional<Duration> Worker::RestartDelay(const std::string& id) const {
   }
   const pb::Task task = entry.Parse();
   if (slots_->IsTaken(task)) return std::nullopt;
+  const bool has_exited = conditions::ExitOf(entry.status.err()).has_value();
+  if (!model::Of(task).restart().Follows(entry.status.state(), has_exited)) return std::nullopt;
   return RestartDelayOf(task, entry.status.state(),
                         entry.restarts ? entry.restarts->history : RestartHistory(), entry.changed);
 }

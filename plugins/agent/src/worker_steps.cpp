@@ -74,10 +74,10 @@ TaskSteps Worker::MakeSteps(const Entry& entry, const pb::Task& task) {
       guard_,               // the last Check, because a task that passes it counts as a writer
       std::make_shared<HealthPause>(parts_.clock),
       MakeHooks(entry, task),
-      // The last AfterStart and the first BeforeStop, so that no request meets the other steps.
-      connected ? std::make_shared<TaskConnection>(*parts_.networks, task) : nullptr,
       // Only the process of a task on this node's networks is known to be on this machine.
       connected ? PortCheck::For(task, parts_.files) : nullptr,
+      // The last AfterStart and the first BeforeStop, so that no request meets the other steps.
+      connected ? std::make_shared<TaskConnection>(*parts_.networks, task) : nullptr,
       parts_.archive ? std::make_shared<KeepOutput>(*parts_.archive, entry.data, leaving_)
                      : nullptr,
   };

@@ -21,13 +21,13 @@ class PortCheckTest : public testing::Test {
     ASSERT_TRUE(WriteFileAtomically(files_, "/proc/7/net/" + table, text, 0644).ok());
   }
   std::string ErrorAt(int second) {
-    check_.Look(SteadyTime(std::chrono::seconds(second)), &status_);
+    check_->Look(SteadyTime(std::chrono::seconds(second)), &status_);
     return status_.err();
   }
 
   Simulation sim_{1};
   FileSystem& files_ = sim_.AddMachine("node").runtime().files();
-  PortCheck check_{files_, {80}, false};
+  std::optional<PortCheck> check_{std::in_place, files_, PortCheck::Wanted{.of_domains = {80}}};
   pb::TaskStatus status_;
 };
 
@@ -56,6 +56,33 @@ TEST_F(PortCheckTest, AListenerAtIpv4MappedLoopbackCountsAsAClosedPort) {
 TEST_F(PortCheckTest, AnUnreadableTcpTableLeavesTheStatusUnchanged) {
   EXPECT_EQ(ErrorAt(0), "");
   EXPECT_EQ(status_.message(), "started");
+}
+
+TEST_F(PortCheckTest, APublishedPortWithoutAListenerIsNotedButIsNoFault) {
+  check_.emplace(files_, PortCheck::Wanted{.published = {80, 443}});
+  Listen("tcp", "00000000:0050");
+  EXPECT_EQ(ErrorAt(0) + ErrorAt(500), "");
+  EXPECT_EQ(conditions::IdlePortsOf(status_.message()), conditions::Ports{443});
+  EXPECT_FALSE(conditions::AwaitsPort(status_.state(), status_.message()));
+  Listen("tcp", "00000000:01BB");
+  ErrorAt(501);
+  EXPECT_EQ(status_.message(), "started");
+}
+
+TEST_F(PortCheckTest, ASuccessorMayStartSlowlyAndMayGiveUpOnePort) {
+  check_.emplace(files_, PortCheck::Wanted{.awaited = {80, 443}, .may_start_slowly = true});
+  const auto waits_at = [this](int second) {
+    ErrorAt(second);
+    return conditions::AwaitsPort(status_.state(), status_.message());
+  };
+  EXPECT_TRUE(waits_at(0)) << "a process that has exited at once must not seem to serve";
+  Listen("tcp", "00000000:1F40");
+  EXPECT_TRUE(waits_at(300));
+  EXPECT_EQ(conditions::ReasonOfError(status_.err()), conditions::TaskReason::kUnhealthySinceStart);
+  Listen("tcp", "00000000:0050");
+  EXPECT_TRUE(waits_at(301));
+  EXPECT_FALSE(waits_at(311));
+  EXPECT_EQ(status_.err(), "");
 }
 
 }  // namespace

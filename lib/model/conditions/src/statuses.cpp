@@ -135,10 +135,9 @@ bool AwaitsPort(pb::TaskState state, std::string_view message) {
 }
 
 bool IsUnready(pb::TaskState state, std::string_view error) {
-  if (state != pb::STARTING && state != pb::RUNNING) return false;
-  // A running task may still have the error from before it became healthy.
-  return state == pb::STARTING ? kUnhealthyMarker.IsIn(error)
-                               : kClosedPortMarker.IsIn(error) || kKeptMarker.IsIn(error);
+  if (state == pb::STARTING) return kUnhealthyMarker.IsIn(error);
+  return state == pb::RUNNING &&
+         (kClosedPortMarker.IsIn(error) || kUnhealthyMarker.IsIn(error) || kKeptMarker.IsIn(error));
 }
 
 std::string PortsText(const Ports& ports) {
