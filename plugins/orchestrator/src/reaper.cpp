@@ -113,7 +113,10 @@ std::int64_t Reaper::LimitOf(const pb::Service* service) const {
   if (!service || ModeOf(*service) == Mode::kOther) return -1;
   const std::uint64_t attempts = MaxAttemptsOf(*service);
   // Only its last task shows that a slot is done.
-  if (attempts == 0 && limit_ == 0 && model::Of(*service).Value(option::kMayComplete)) return 1;
+  if (attempts == 0 && limit_ == 0 &&
+      (model::Of(*service).Value(option::kMayComplete) ||
+       model::Of(*service).Value(option::kRunOnce)))
+    return 1;
   if (attempts == 0) return limit_;
   return static_cast<std::int64_t>(std::min(attempts, services::kMaxHistory)) + 1;
 }

@@ -6,6 +6,8 @@
 #include "base/task_times.h"
 #include "conditions/faults.h"
 #include "conditions/reboot.h"
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
 #include "constraint/availability.h"
 #include "job_rules.h"
 #include "model/service.h"
@@ -64,6 +66,7 @@ struct RestartSupervisor::Replacement {
   TaskPtr wait_for;        // null: nobody
   bool counts = true;      // as an attempt of the restart policy
   bool old_stays = false;  // until a handover stops it
+  bool is_last = false;    // the restart policy allows no task after it
   bool done = false;
   std::shared_ptr<Task> task;
 };
@@ -143,6 +146,9 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     if (again && !IsJob(mode)) next.standby_id = StartedStandbyOf(*task, *view);
     if (again && next.standby_id.empty()) {
       next.new_id = context_.NewId();
+      const model::Restart policy = model::RestartOf(*task->spec);
+      next.is_last = !IsJob(mode) && model::Of(*task).Value(option::kMayStartUnhealthy) &&
+                     !policy.AllowsAnother(AttemptsBefore(*task, policy) + (next.counts ? 1 : 0));
       next.delay = down ? std::min(delay, DelayAfterSilence(*task)) : delay;
       if (!down && task->status.state <= pb::RUNNING) next.wait_for = task;
       const TaskPtr serving = slots::PredecessorOf(*task, *view);
@@ -161,6 +167,8 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     if (!next.old_stays) SWARM_RETURN_IF_ERROR(RaiseDesired(tx, next.old_id, pb::SHUTDOWN));
     if (!next.new_id.empty()) {
       next.task = RestartOf(*old, *parts, next.new_id, next.slot, true, now, tx);
+      if (next.is_last)
+        conditions::Set(conditions::SlotNote::kLastAttempt, "true", next.task.get());
       SWARM_RETURN_IF_ERROR(tx.CreateTask(next.task));
     }
     next.done = true;
@@ -219,7 +227,13 @@ bool RestartSupervisor::ShouldRestart(const Task& task) {
     const ServicePtr service = context_.Read()->Get<pb::Service>(task.service_id);
     policy.may_complete = service && model::Of(*service).Value(option::kMayComplete);
   }
-  return policy.Follows(task.status.state) &&
+  // The service's label counts, because adding it replaces no task.
+  const bool has_exited =
+      task.status.state == pb::FAILED && conditions::ExitOf(task.status.err).has_value();
+  if (const ServicePtr service =
+          has_exited ? context_.Read()->Get<pb::Service>(task.service_id) : nullptr)
+    policy.runs_once = model::Service(service->spec(), *task.spec).restart().runs_once;
+  return policy.Follows(task.status.state, has_exited) &&
          (!UsesAttempt(task) || policy.AllowsAnother(AttemptsBefore(task, policy)));
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/canonical_bytes.h"
+#include "base/task_times.h"
 #include "conditions/reboot.h"
 #include "conditions/task_status.h"
 #include "model/service.h"
@@ -25,6 +26,11 @@ constexpr Duration kDefaultMonitor = std::chrono::seconds(5);
 // Its node has waited long enough for that port. The task runs on, but the update has failed.
 bool StaysClosed(const Task& task) {
   return conditions::AwaitsPort(task.status.state, task.status.err);
+}
+
+bool IsUnhealthySinceStart(const Task& task) {
+  return !IsTerminal(task.status.state) &&
+         conditions::ReasonOfError(task.status.err) == conditions::TaskReason::kUnhealthySinceStart;
 }
 
 bool HasOutcome(const Task& task) { return ServingState(task) >= pb::RUNNING || StaysClosed(task); }
@@ -459,6 +465,7 @@ void Updater::Await(const Task& task, const ActivePtr& active) {
   if (!IsWanted(task)) return GivenUp(task.id);
   FollowPlacement(task);
   if (HasLostItsNode(task)) return;
+  LimitUnhealthyStart(task);
   if (IsTerminal(task.status.state) || StaysClosed(task)) TaskEnded(task);
   if (!over() && HasOutcome(task) && waiting_.contains(task.id)) NewTaskRuns(task.id);
 }
@@ -564,6 +571,7 @@ void Updater::OnTask(const Event& event) {
   if (FindsNoNode(task)) LookForWaitingLater();
   if (HasLostItsNode(task)) return;
   if (Serves(task)) Monitor(task.id);
+  LimitUnhealthyStart(task);
   if (IsTerminal(task.status.state) || StaysClosed(task)) TaskEnded(task);
   if (!over() && HasOutcome(task) && waiting_.contains(task.id)) {
     NewTaskRuns(task.id);
@@ -693,7 +701,7 @@ void Updater::TaskEnded(const Task& task) {
   failed_.insert(task.id);
   const float ratio = static_cast<float>(failed_.size()) / static_cast<float>(dirty_count_);
   if (ratio <= config_.max_failure_ratio()) return;
-  const std::string reason = StaysClosed(task)
+  const std::string reason = StaysClosed(task) || IsUnhealthySinceStart(task)
                                  ? " due to task " + task.id + ": " + task.status.err
                                  : " due to failure or early termination of task " + task.id;
   if (config_.failure_action() == pb::UpdateConfig::ROLLBACK && !rolling_back_) {
@@ -703,6 +711,31 @@ void Updater::TaskEnded(const Task& task) {
   } else {
     Pause(rolling_back_ ? UpdateState::ROLLBACK_PAUSED : UpdateState::PAUSED,
           "update paused" + reason);
+  }
+}
+
+Duration Updater::TimeLeftToBecomeHealthy(const Task& task) const {
+  const Duration age = tools_.context.Now() - base::BoundedTime(task.created_at);
+  return std::max<Duration>(model::kTimeToBecomeHealthy, monitor_) - std::max(age, Duration());
+}
+
+void Updater::LimitUnhealthyStart(const Task& task) {
+  if (config_.failure_action() == pb::UpdateConfig::ROLLBACK && IsUnhealthySinceStart(task) &&
+      unhealthy_starts_.insert(task.id).second)
+    Later(std::max(TimeLeftToBecomeHealthy(task), Duration()), &Updater::FailUnhealthyStarts);
+}
+
+void Updater::FailUnhealthyStarts() {
+  const ViewPtr view = tools_.context.Read();
+  for (const std::string& id : std::exchange(unhealthy_starts_, {})) {
+    const TaskPtr task = view->GetTask(id);
+    if (over() || !task || !IsWanted(*task) || !IsUnhealthySinceStart(*task)) continue;
+    if (TimeLeftToBecomeHealthy(*task) > Duration::zero()) {
+      LimitUnhealthyStart(*task);
+      continue;
+    }
+    TaskEnded(*task);
+    if (!over() && waiting_.contains(id)) NewTaskRuns(id);
   }
 }
 

@@ -132,6 +132,11 @@ class Updater : public std::enable_shared_from_this<Updater> {
   static bool IsWritten(const View& view, const Active& active);
   void MonitoringOver();
   void TaskEnded(const Task& task);
+  // A task that was never healthy keeps running. With `failure_action: rollback`, it counts as
+  // failed once its time is over.
+  Duration TimeLeftToBecomeHealthy(const Task& task) const;
+  void LimitUnhealthyStart(const Task& task);
+  void FailUnhealthyStarts();
   void AllDone();
   void Finish();
   void Pause(pb::UpdateStatus::UpdateState state, std::string message);
@@ -192,6 +197,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   RunningSince running_since_;
   std::deque<RunningSince::iterator> monitored_;  // the same, oldest first
   std::set<std::string> failed_;
+  std::set<std::string> unhealthy_starts_;
 
   // A slot whose new task finds no node holds the update up only if the service has lost a running
   // task by that. Otherwise a version that fits nowhere would stop all tasks.

@@ -57,7 +57,10 @@ Pace PaceOf(const pb::ServiceSpec& spec) {
     if (update.has_monitor()) monitor = ToDuration(update.monitor());
     monitor = std::max(monitor, ToDuration(update.delay()));
   }
-  pace.start_first = pace.start_first || model::Of(spec).MovesWithoutGap();
+  // Nobody has asked for this move. A worker without visitors may rely on never running twice.
+  const model::Service service = model::Of(spec);
+  pace.start_first = pace.start_first || (service.MovesWithoutGap() && service.HasVisitors() &&
+                                          !service.HoldsSomethingAlone());
   pace.watch = monitor;
   pace.stop = model::StopTimeoutOf(spec.task());
   return pace;

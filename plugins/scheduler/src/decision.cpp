@@ -5,6 +5,7 @@
 
 #include "conditions/task_notes.h"
 #include "constraint/nodes.h"
+#include "slots/awaited_ports.h"
 #include "volumes.h"
 
 namespace swarm::scheduler {
@@ -59,6 +60,7 @@ Status Apply(Transaction& tx, Decision& decision, TaskTime now,
       changed->status.state = pb::ASSIGNED;
       changed->status.timestamp = now;
       changed->status.message = decision.text;
+      slots::NoteAwaitedPorts(tx, changed.get());
       if (affinity) SWARM_RETURN_IF_ERROR(affinity->OnAssigned(*changed, tx));
       break;
     }

@@ -178,7 +178,8 @@ void Scheduler::Wait(const TaskPtr& task) {
     refused_[task->id] = task;
   } else if (waiting_.Add(task, std::move(affinity))) {
     refused_.erase(task->id);
-    if (task->desired_state == pb::READY) held_.push_back(task);
+    // With start-first, a successor is not held. Its service has been updated at least once.
+    if (task->desired_state == pb::READY || task->spec_version > 0) held_.push_back(task);
     work_ = true;
   }
 }

@@ -108,7 +108,9 @@ class Scheduler final : public base::ScanningLogic {
   void ExplainTask(const TaskPtr& task, const std::string& text);
 
   // Tasks whose predecessors still run.
-  void NoteSuccessors(const View& view);
+  void NoteSuccessors(const View& view, std::string_view message);
+  // Gives the task the place of its predecessor if the only other room is beside another replica.
+  void KeepApart(const TaskPtr& task, const View& view, std::string_view message);
   // A task of the slot is no longer wanted, or has ended.
   void EndLeaving(const Task& of_slot);
   void Without(const TaskPtr& task, Function<void()> look);

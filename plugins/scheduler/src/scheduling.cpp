@@ -55,7 +55,7 @@ void Scheduler::Schedule() {
                        generation::CheckVolumesMayChange(*view, node_id_).ok());
   const News news = TakeNews();
   ReportShutDown(*view);
-  NoteSuccessors(*view);
+  NoteSuccessors(*view, kAssigned);
   SchedulePreassigned(*view, news);
   RetryStuck(news);
   waiting_.ServeDue(kTasksPerRound, [this](Group& group, std::size_t most) {

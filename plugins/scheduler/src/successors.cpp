@@ -1,6 +1,7 @@
 // How the scheduler places a task whose predecessor still runs (slots/handover.h).
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "conditions/task_notes.h"
 #include "scheduler.h"
@@ -23,17 +24,48 @@ bool StartsFirst(const Task& task, const View& view) {
 
 }  // namespace
 
-void Scheduler::NoteSuccessors(const View& view) {
+void Scheduler::NoteSuccessors(const View& view, std::string_view message) {
+  std::vector<TaskPtr> noted;
   for (const TaskPtr& task : std::exchange(held_, {})) {
-    const TaskPtr old = waiting_.GroupOf(*task) ? RunningPredecessor(*task, view) : nullptr;
+    const bool is_held = task->desired_state == pb::READY;
+    if (!waiting_.GroupOf(*task) || (!is_held && !StartsFirst(*task, view))) continue;
+    const TaskPtr old = slots::PredecessorOf(*task, view);
     if (!old) continue;
-    successors_[task->id] = {task, old->node_id};
-    if (StartsFirst(*task, view)) continue;
+    if (is_held) {
+      successors_[task->id] = {task, old->node_id};
+      noted.push_back(task);
+    }
     // Mark the old task as leaving. Otherwise it would still count towards its node's load, and its
-    // successor would go to another node.
+    // successor would go to the node of another replica.
     const auto [entry, added] = leaving_.try_emplace({task->service_id, task->slot}, old);
     if (added) nodes_.SetLeaving(*old, services_.Of(old->service_id), true);
   }
+  for (const TaskPtr& task : noted) KeepApart(task, view, message);
+}
+
+void Scheduler::KeepApart(const TaskPtr& task, const View& view, std::string_view message) {
+  const Group* group = waiting_.GroupOf(*task);
+  const auto service = view.Get<pb::Service>(task->service_id);
+  if (group == nullptr || !group->affinity.empty() || !service ||
+      !task->spec->resources().has_reservations() || !strategy_.SpreadsServices())
+    return;
+  // A user who has chosen start-first wants the capacity of all replicas throughout.
+  if (slots::StartsFirst(*service) && !model::Of(*service).Value(option::kStopFirstWithData))
+    return;
+  const ServiceNumber number = services_.Of(task->service_id);
+  const Pipeline pipeline(task, number, surroundings(group->affinity.reserved));
+  const NodeState* own = nodes_.Find(successors_.at(task->id).old_node_id);
+  if (own == nullptr || own->ActiveOf(number) > 0 || pipeline.Check(*own)) return;
+  bool fits_elsewhere = false;
+  for (const NodeState* node : nodes_.All()) {
+    if (!pipeline.Check(*node)) continue;
+    if (node->ActiveOf(number) == 0) return;
+    fits_elsewhere = true;
+  }
+  const TaskPtr old = fits_elsewhere ? LenderOf(*task, pipeline, view) : nullptr;
+  if (!old) return;
+  AssignInPlaceOf(old, task, pipeline, message);
+  waiting_.Remove(*task);
 }
 
 void Scheduler::EndLeaving(const Task& of_slot) {

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "conditions/task_status.h"
 #include "jobs/scheduled.h"
 #include "model/service.h"
 
@@ -22,9 +23,6 @@ constexpr Duration kSettleTime = std::chrono::seconds(2);
 // Replaces kSettleTime if Options::monitors is set. It equals the default of
 // `update_config.monitor`.
 constexpr Duration kMonitorTime = std::chrono::seconds(5);
-// The grace period for a starting task that is unhealthy. A first start often takes a little longer
-// than its health check allows.
-constexpr Duration kTimeToRecover = std::chrono::seconds(15);
 
 // Returns whether a condition has held continuously for `duration`. `until` holds the timer's state
 // between calls.
@@ -71,10 +69,13 @@ void Tracker::Advance(const Observation& seen, SteadyTime now, WallTime date) {
   CountFailures(seen, slots);
   CheckUpdateStatus(seen.service, verdict);
 
-  const TaskPtr& stuck = verdict.given_up ? verdict.given_up : verdict.unready;
-  const bool may_recover = stuck && stuck->status.state == pb::STARTING;
-  if (HasLasted(stuck != nullptr, may_recover ? kTimeToRecover : kSettleTime, now, &fails_at_) &&
-      failure_.empty()) {
+  // A task that was never healthy may still be migrating its data, so only the deadline ends the
+  // wait for it.
+  const bool is_starting =
+      verdict.unready && conditions::ReasonOfError(verdict.unready->status.err) ==
+                             conditions::TaskReason::kUnhealthySinceStart;
+  const TaskPtr stuck = verdict.given_up || is_starting ? verdict.given_up : verdict.unready;
+  if (HasLasted(stuck != nullptr, kSettleTime, now, &fails_at_) && failure_.empty()) {
     failure_ = SlotAndReason(seen.service, *stuck) +
                (verdict.given_up ? " (its restart policy does not start it again)" : "");
   }
