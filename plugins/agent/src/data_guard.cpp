@@ -160,8 +160,9 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
   }
   if (user.writer.shares || other.writer.shares) return Status::Ok();
   if (user.awaits_predecessor && other.name == user.name) {
-    const auto kept = std::ranges::find_if(
-        first, end, [](const auto& volume) { return !volume.second.probe().temporary(); });
+    const auto kept = std::ranges::find_if(first, end, [](const auto& volume) {
+      return !model::IsScratchTarget(volume.second.slot().target());
+    });
     if (kept != end) return wait(kept->second.name(), "");
   }
   const bool same_service = user.service_id == other.service_id;

@@ -9,6 +9,7 @@
 #include "conditions/task_notes.h"
 #include "core.h"
 #include "json_read.h"
+#include "model/service.h"
 #include "names.h"
 #include "registry/reference.h"
 #include "swarm/times.h"
@@ -47,7 +48,8 @@ Status CheckNotBelowTmpfs(const pb::Task& task, const std::string& file) {
   return Status::Ok();
 }
 
-// An engine makes extra checks only in a start period. This one ends when the first check is due.
+// An engine makes extra checks only in a start period, so that period lasts at least until the
+// first regular check. If failures cannot stop the starting task anyway, it covers the retries too.
 void AddEarlyChecks(const nlohmann::json& of_image, pb::Task* task) {
   const pb::HealthConfig& own = task->spec().container().healthcheck();
   if (own.test().empty() ? Texts(At(of_image, "Test")).size() < 2 : own.test_size() < 2) return;
@@ -58,8 +60,17 @@ void AddEarlyChecks(const nlohmann::json& of_image, pb::Task* task) {
   const std::int64_t interval = given.count() == 0 ? 30 : given / std::chrono::seconds(1);
   if (interval <= 1) return;
   pb::HealthConfig& out = *task->mutable_spec()->mutable_container()->mutable_healthcheck();
-  if (merged(out.start_period(), "StartPeriod").count() == 0)
-    out.mutable_start_period()->set_seconds(interval);
+  const std::int64_t period = merged(out.start_period(), "StartPeriod") / std::chrono::seconds(1);
+  std::int64_t wanted = interval;
+  if (model::Of(*task).Value(option::kMayStartUnhealthy)) {
+    const std::int64_t retries =
+        out.retries() > 0 ? out.retries() : Number(At(of_image, "Retries"));
+    constexpr std::int64_t kLongestExtension = 600;
+    wanted = period + std::min(std::min(interval, kLongestExtension) *
+                                   (retries > 0 ? std::min(retries, kLongestExtension) : 3),
+                               kLongestExtension);
+  }
+  if (period < wanted) out.mutable_start_period()->set_seconds(std::max(wanted, interval));
   if (merged(out.start_interval(), "StartInterval").count() == 0)
     out.mutable_start_interval()->set_seconds(1);
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/foreign_texts.h"
+#include "conditions/task_notes.h"
 #include "conditions/task_status.h"
 #include "core.h"
 #include "jobs/completion.h"
@@ -228,7 +229,18 @@ Async<StepResult> Core::Wait(Handle& handle) {
       (void)co_await Pause(scope_, kExcusedPoll);
       continue;
     }
-    if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle, *look.view);
+    const bool is_unhealthy = look.view->health == Health::kUnhealthy;
+    const bool is_last =
+        !conditions::NoteOf(handle.task->annotations(), conditions::SlotNote::kLastAttempt).empty();
+    if (model::Of(*handle.task).KeepsUnhealthyTask(is_last)) {
+      handle.Report(is_unhealthy
+                        ? task_io::WithHealthOutput(
+                              conditions::TextOf(conditions::TaskReason::kUnhealthyButKept),
+                              look.view->health_output)
+                        : conditions::TextOf(conditions::TaskReason::kStarted));
+    } else if (is_unhealthy) {
+      co_return co_await Unhealthy(handle, *look.view);
+    }
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();
   }
 }

@@ -220,7 +220,8 @@ std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& bef
       spec.task().container().image() == before.spec().task().container().image() ||
       !WouldUse(ExampleTask(next, slot), {}, copy))
     return "";
-  const bool overlaps = spec.update().order() == pb::UpdateConfig::START_FIRST;
+  const bool overlaps = spec.update().order() == pb::UpdateConfig::START_FIRST &&
+                        !model::Of(spec).Value(option::kStopFirstWithData);
   if (!HasFiles(copy) && !overlaps) return "";
   return "if its new image has the VOLUME " + target +
          " too, the current files hide that image's files" +
@@ -250,7 +251,9 @@ std::string StartFirstWarning(const Reader& store, const ServicePtr& service) {
   const pb::ServiceSpec& spec = service->spec();
   const bool start_first = spec.update().order() == pb::UpdateConfig::START_FIRST ||
                            spec.rollback().order() == pb::UpdateConfig::START_FIRST;
-  if (!start_first || !MayHarmByWriting(*service)) return "";
+  if (!start_first || !MayHarmByWriting(*service) ||
+      model::Of(spec).Value(option::kStopFirstWithData))
+    return "";
   std::set<std::string> names;
   for (const VolumeMount& mount : MountsOf(service)) {
     if (mount.writable() && !mount.is_folder()) names.insert(mount.name);

@@ -46,7 +46,8 @@ struct Endpoint {
   bool outranked = false;  // a later task has the same address
   // Whether the task's node runs swarmd, which needs no source translation for published ports.
   bool on_swarmd = false;
-  bool starting = false;  // not ready yet, but used while no other task is ready
+  // Not ready, because it starts or stops, but used while no other task is ready.
+  bool starting = false;
   // If true, and the task is its service's only replica, its outgoing connections appear to come
   // from the virtual IP.
   bool calls_as_service = false;

@@ -413,7 +413,7 @@ void Overlay::SetReady(Task& task, bool ready, bool starting) {
   for (const PlannedNetwork& planned : task.plan.networks) set(planned);
   if (task.plan.ingress) set(*task.plan.ingress);
   unsent_records_.erase(task.plan.task_id);
-  if (exchange_ && (ready || starting)) {
+  if (exchange_ && (ready || (starting && !was_ready))) {
     // Other nodes send connections as soon as they know the task, so send the records only after
     // the local rules are updated.
     unsent_records_[task.plan.task_id] = std::move(records);
@@ -477,7 +477,7 @@ bool Overlay::NeedsDrainTime(const Task& task) const {
 void Overlay::WithdrawNow(const std::string& task_id, Function<void()> done) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return done();
-  SetReady(found->second, false);
+  SetReady(found->second, false, found->second.plan.reachable_while_stopping);
   auto drain = [this, drains = NeedsDrainTime(found->second), done = std::move(done)]() mutable {
     if (!drains) return done();
     Delay(kDrainTime, std::move(done));
@@ -543,7 +543,8 @@ void Overlay::RemoveTask(const std::string& task_id) {
   }
   for (const PlannedNetwork& planned : task.plan.networks) LeaveNetwork(task, planned.network.id);
   // The task has exited without a withdrawal, so other nodes still send connections to it.
-  if (exchange_ && (task.saved.announced() || task.plan.reachable_while_starting)) {
+  if (exchange_ && (task.saved.announced() || task.plan.reachable_while_starting ||
+                    task.plan.reachable_while_stopping)) {
     exchange_->Spread(NetworksOfTask(task), kSpreadLimit, [] {});
   }
   batch_.unplugged.push_back(task_id);

@@ -11,6 +11,7 @@
 #include "addresses.h"
 #include "base/strings.h"
 #include "conditions/namespace_note.h"
+#include "conditions/task_notes.h"
 #include "engine_resolver.h"
 #include "mesh/ports.h"
 #include "model/namespaces.h"
@@ -344,7 +345,9 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   out.health_command = base::ToLower(
       Words(task.spec().container().healthcheck().test()).substr(0, kLongestHealthCommand));
   out.reachable_while_starting =
-      model::HasHealthCheck(task.spec()) && model::Of(task).Value(option::kMayStartUnhealthy);
+      (model::HasHealthCheck(task.spec()) && model::Of(task).Value(option::kMayStartUnhealthy)) ||
+      !conditions::NoteOf(task.annotations(), conditions::SlotNote::kAwaitsPorts).empty();
+  out.reachable_while_stopping = !model::StackOf(task).empty();
   out.stack = model::StackOf(task);
   if (const auto sources = conditions::NamespaceSourcesOf(task);
       sources && sources->at(std::to_underlying(model::Namespace::kNetwork))) {

@@ -42,6 +42,8 @@ struct TaskPlan {
   // and its networks can change while it runs.
   bool standalone = false;
   bool reachable_while_starting = false;
+  // As under Compose, a stack's task serves until it exits, if no other task can.
+  bool reachable_while_stopping = false;
   TaskPlug::Leftovers leftovers = TaskPlug::Leftovers::kNone;
 
   // If false, the task has only the gateway, for outbound traffic and its ports in mode `host`.

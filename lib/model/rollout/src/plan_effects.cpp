@@ -1,4 +1,4 @@
-// Describes how a plan affects the visitors of a stack's sites and the owners of its jobs.
+// Describes how a plan affects the visitors of a stack's sites.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -93,9 +93,10 @@ std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& s
       absl::StrCat("service ", spec.annotations().name(), ": ", FirstAddresses(addresses),
                    " will not answer until a new task is ready");
   const model::Service service = model::Of(spec);
-  if (!service.DataAllowsTwoTasks() || service.HasHostPort()) return note;
+  if (service.HoldsSomethingAlone()) return note;
   note += "; to avoid that, set `" + cure + "`";
-  if (!model::HasHealthCheck(spec.task())) note += " and a `healthcheck`";
+  if (!model::HasHealthCheck(spec.task()) && !service.Value(option::kAwaitPorts))
+    note += " and a `healthcheck`";
   return note;
 }
 
@@ -109,12 +110,6 @@ std::vector<std::string> DescribeEffects(ServicePlan* plan) {
                                                     "deploy: {update_config: {order: start-first}}")
                                      : "";
     if (!downtime.empty()) notes.push_back(downtime);
-    const model::Service job = model::Of(step.spec);
-    if (step.action == Action::kNone || !job.IsScheduledJob() || job.Has(option::kScheduleOnDeploy))
-      continue;
-    notes.push_back(absl::StrCat(
-        "service ", step.name(), ": this release runs the job once; with the label ",
-        std::string(option::kScheduleOnDeploy.key), "=false it runs only at its times"));
   }
   return notes;
 }

@@ -309,6 +309,12 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
       Report(task_io::WithHealthOutput(
           conditions::TextOf(conditions::TaskReason::kUnhealthySinceStart),
           folder_.Health().output));
+    } else if (!starting && run_settings_.keeps_unhealthy) {
+      Report(state == "unhealthy"
+                 ? task_io::WithHealthOutput(
+                       conditions::TextOf(conditions::TaskReason::kUnhealthyButKept),
+                       folder_.Health().output)
+                 : conditions::TextOf(conditions::TaskReason::kStarted));
     } else if (state == "unhealthy") {
       StopUnhealthy(view);
       return true;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "conditions/task_notes.h"
 #include "model/service.h"
 
 namespace swarm::supervisor {
@@ -120,6 +121,8 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->run_settings));
   const model::Workload service = model::Of(task);
   out->run_settings.may_start_unhealthy = service.Value(option::kMayStartUnhealthy);
+  out->run_settings.keeps_unhealthy = service.KeepsUnhealthyTask(
+      !conditions::NoteOf(task.annotations(), conditions::SlotNote::kLastAttempt).empty());
   out->run_settings.may_complete = service.Value(option::kMayComplete);
   out->run_settings.one_off = service.IsOneOff();
   out->run_settings.terminal = container.tty();

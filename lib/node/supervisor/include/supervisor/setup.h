@@ -55,7 +55,8 @@ struct TaskRunSettings {
   bool health = false;
   bool may_complete = false;  // see option::kMayComplete
   bool may_start_unhealthy = false;
-  bool one_off = false;  // see model::Workload::IsOneOff
+  bool keeps_unhealthy = false;  // see model::Workload::KeepsUnhealthyTask
+  bool one_off = false;          // see model::Workload::IsOneOff
   bool terminal = false;
   std::int64_t memory_limit = 0;
   std::vector<pb::PortConfig> ports;
