@@ -20,3 +20,12 @@ if(SWARM_TESTS)
   set_tests_properties(compose_applications_test PROPERTIES LABELS tools TIMEOUT 2400 RUN_SERIAL ON SKIP_RETURN_CODE 77
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()
+
+# Services that share the namespaces of another service.
+swarm_add_namespace_test(sidecar_test sidecar_test.py integration SidecarTest)
+swarm_add_namespace_test(docker_sidecar_test sidecar_test.py tools DockerSidecarTest)
+if(SWARM_TESTS)
+  add_test(NAME compose_vpn_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_vpn_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(compose_vpn_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
+    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+endif()
