@@ -442,8 +442,7 @@ constexpr Row kRows[] = {
     {"EndpointSpec", "mode"},
     {"EndpointSpec", "ports", kPermission, On<pb::EndpointSpec, CheckPublishedPorts>},
     {"PortConfig", "name protocol target_port published_port publish_mode"},
-    {"NetworkAttachmentConfig", "target aliases", kPermission},
-    {"NetworkAttachmentConfig", "addresses", kAdmin},
+    {"NetworkAttachmentConfig", "target aliases addresses", kPermission},
     {"NetworkAttachmentConfig", "driver_attachment_opts", kFree,
      On<pb::NetworkAttachmentConfig, CheckAttachmentOptions>},
 

@@ -45,6 +45,8 @@ std::optional<option::Needs> NeedsOfLabel(std::string_view label, LabelledObject
   if (!IsReservedLabel(label)) return Needs::kNothing;
   if (object == LabelledObject::kService) return NeedsInService(label, option::kService);
   if (object == LabelledObject::kContainer) return NeedsInService(label, option::kContainer);
+  if (object == LabelledObject::kNetwork && option::kNetworkOf.Covers(label))
+    return Needs::kNothing;
   const option::Declaration* declared = option::Find(label);
   const bool fits = object == LabelledObject::kPayload && declared != nullptr &&
                     (declared->places & option::kPayload) != 0;

@@ -160,6 +160,15 @@ Status CheckStackOfMounts(const Lookups& lookups, const pb::ServiceSpec& spec) {
   return Status::Ok();
 }
 
+bool HasNewAddress(const pb::NetworkAttachmentConfig& wanted, const pb::ServiceSpec* stored) {
+  const auto has_it = [&wanted](const pb::NetworkAttachmentConfig* one) {
+    return one->target() == wanted.target() &&
+           std::ranges::equal(one->addresses(), wanted.addresses());
+  };
+  return !wanted.addresses().empty() &&
+         (stored == nullptr || std::ranges::none_of(AttachmentsOf(*stored), has_it));
+}
+
 // `stored` may be null. `writes` is false for a dry run (see IsCheck).
 Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
                         const pb::ServiceSpec* stored, bool writes) {
@@ -177,8 +186,17 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
   // Managers store a service without checking that its networks exist. So check that here, except
   // in a dry run, which may name a network that is only planned.
   for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
-    if (writes && !lookups.Find<pb::Network>(attachment->target())) {
+    const auto network = lookups.Find<pb::Network>(attachment->target());
+    if (writes && !network) {
       return {Code::kNotFound, "network " + attachment->target() + " not found"};
+    }
+    // Other teams may trust an address of a shared network.
+    if (network && !lookups.from.Owns(network->spec().annotations()) &&
+        HasNewAddress(*attachment, stored)) {
+      return Denied("service " + spec.annotations().name() +
+                    ": a deployer cannot choose addresses on the shared network " +
+                    network->spec().annotations().name() +
+                    "\nhint: remove ipv4_address, or ask an administrator to deploy it once");
     }
   }
   return CheckAliases(lookups, spec, stored);

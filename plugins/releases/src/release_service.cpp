@@ -293,6 +293,7 @@ api::ListReleaseNeedsResponse ReleaseService::Needs() const {
     images[stack].insert(container.image());
     for (const auto& use : container.secrets()) payloads[stack].insert(use.secret_id());
     for (const auto& use : container.configs()) payloads[stack].insert(use.config_id());
+    for (const auto& use : spec.task().networks()) payloads[stack].insert(use.target());
   };
   const auto add_release = [&add](const api::Release& release) {
     for (const auto& [name, service] : release.services()) add(service.spec());
