@@ -50,6 +50,36 @@ std::string WrittenTag(const std::string& tag) {
   return tag.starts_with(kOwn) ? "!!" + tag.substr(kOwn.size()) : tag;
 }
 
+// yaml-cpp misreads two things that Compose files have. It ends an unquoted text in brackets at a
+// question mark, as in [http://host/?a], and it takes the colon of `*name: value` for a part of the
+// name. So it is given other bytes in their place, which UTF-8 never has. Positions stay the same.
+constexpr char kMaskedQuestion = '\xF8';
+constexpr char kMaskedStar = '\xF9';
+
+std::string Masked(std::string text) {
+  const auto is_one_of = [&text](std::size_t at, std::string_view characters) {
+    return at >= text.size() || characters.contains(text[at]);
+  };
+  for (std::size_t at = text.find_first_of("?*"); at != text.npos;
+       at = text.find_first_of("?*", at + 1)) {
+    if (text[at] == '?') {
+      const bool begins_key = is_one_of(at - 1, " \t\n[{,") && is_one_of(at + 1, " \t\n");
+      if (!begins_key) text[at] = kMaskedQuestion;
+      continue;
+    }
+    const std::size_t end = text.find_first_of(": \t\n,[]{}*", at + 1);
+    if (end != text.npos && end > at + 1 && text[end] == ':' && is_one_of(end + 1, " \t\n,]}"))
+      text[at] = kMaskedStar;
+  }
+  return text;
+}
+
+std::string Unmasked(std::string text) {
+  std::ranges::replace(text, kMaskedQuestion, '?');
+  std::ranges::replace(text, kMaskedStar, '*');
+  return text;
+}
+
 // An exception is the only way to stop the parser.
 struct LimitReached : std::exception {};
 
@@ -62,9 +92,14 @@ class TreeBuilder final : public YAML::EventHandler {
   Node TakeRoot() { return std::exchange(root_, {}); }
   const std::optional<Status>& error() const { return error_; }
 
-  void OnDocumentStart(const YAML::Mark&) override { anchors_.clear(); }
+  void OnDocumentStart(const YAML::Mark&) override {
+    anchors_.clear();
+    anchors_by_name_.clear();
+  }
   void OnDocumentEnd() override {}
 
+  // The event of the marked node follows.
+  void OnAnchor(const YAML::Mark&, const std::string& name) override { anchor_name_ = name; }
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     AddLeaf(Make(Node::Kind::kNull, mark), anchor);
   }
@@ -83,7 +118,13 @@ class TreeBuilder final : public YAML::EventHandler {
     AddLeaf(Make(Node::Kind::kNull, mark), YAML::NullAnchor);
   }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
-                const std::string& value) override {
+                const std::string& masked) override {
+    if (tag == "?" && masked.starts_with(kMaskedStar)) {
+      const auto named = anchors_by_name_.find(masked.substr(1));
+      if (named != anchors_by_name_.end()) return OnAlias(mark, named->second);
+      Refuse(At(mark), "not valid YAML: the referenced anchor is not defined");
+    }
+    const std::string value = Unmasked(masked);
     const auto at = static_cast<std::size_t>(mark.pos);
     Node node = Make(Node::Kind::kScalar, mark);
     node.scalar = value;
@@ -130,12 +171,17 @@ class TreeBuilder final : public YAML::EventHandler {
     return *node;
   }
 
+  void NameAnchor(YAML::anchor_t anchor) {
+    if (anchor != YAML::NullAnchor) anchors_by_name_[anchor_name_] = anchor;
+  }
   void AddLeaf(Node node, YAML::anchor_t anchor) {
+    NameAnchor(anchor);
     Count(Measure(node), node.place);
     if (IsRemembered(anchor)) anchors_[anchor] = node;
     Attach(std::move(node));
   }
   void Begin(Node node, const std::string& tag, YAML::anchor_t anchor) {
+    NameAnchor(anchor);
     node.tag = WrittenTag(tag);
     Count(Measure(node), node.place);
     open_.push_back({Attach(std::move(node)), anchor});
@@ -236,6 +282,8 @@ class TreeBuilder final : public YAML::EventHandler {
   const std::string file_;
   const Aliases aliases_;
   std::map<YAML::anchor_t, Marked> anchors_;  // what is complete
+  std::map<std::string, YAML::anchor_t> anchors_by_name_;
+  std::string anchor_name_;
   Extent total_;
   struct {
     std::size_t begin = 0;
@@ -260,7 +308,7 @@ Result<std::vector<Node>> Parse(std::string_view bytes, std::string_view file, A
   }
   TreeBuilder builder(text, file, aliases);
   try {
-    std::istringstream in{text};
+    std::istringstream in{Masked(text)};
     YAML::Parser parser(in);
     std::vector<Node> documents;
     while (parser.HandleNextDocument(builder)) {
@@ -287,7 +335,7 @@ Result<std::vector<Node>> Parse(std::string_view bytes, std::string_view file, A
     if (builder.error()) return *builder.error();  // the cause, where the parser saw a result
     const auto fault =
         ExplainSyntax(text, error.mark.line + 1)
-            .value_or(SyntaxFault{error.mark.line + 1, error.mark.column + 1, error.msg});
+            .value_or(SyntaxFault{error.mark.line + 1, error.mark.column + 1, Unmasked(error.msg)});
     const Place place{std::string(file), fault.line, fault.column};
     return Status(Code::kInvalidArgument, place.ToString() + ": not valid YAML: " + fault.text);
   } catch (const std::exception& error) {

@@ -33,6 +33,24 @@ TEST(TreeTest, AliasesFindNestedAnchors) {
   EXPECT_EQ(copies.at(2).scalar, "b");
 }
 
+TEST(TreeTest, AnAliasMayBeAKey) {
+  const auto root =
+      ParseYaml("a: &k.1 x\nb:\n  *k.1: 1\nc: {*k.1:, y: '*k.1: '}\n", "f", Aliases::kCopied);
+  ASSERT_TRUE(root.ok()) << root.status();
+  EXPECT_EQ(root->Find("b")->entries.at(0).key, "x");
+  EXPECT_EQ(root->Find("c")->entries.at(0).key, "x");
+  EXPECT_EQ(root->Find("c")->Find("y")->scalar, "*k.1: ");
+  EXPECT_EQ(TreeError("*k: 1"), "f:1:1: not valid YAML: the referenced anchor is not defined");
+}
+
+TEST(TreeTest, AQuestionMarkIsTextUnlessItBeginsAKey) {
+  const auto root = ParseYaml("? a\n: [http://h/?b=1, ?c, d?, 'e ? f']\n", "f");
+  ASSERT_TRUE(root.ok()) << root.status();
+  std::string texts;
+  for (const Node& item : root->Find("a")->items) texts += item.scalar + "|";
+  EXPECT_EQ(texts, "http://h/?b=1|?c|d?|e ? f|");
+}
+
 TEST(TreeTest, ColumnsOfALongLineCountCharacters) {
   constexpr int kItems = 50'000;
   std::string text = "[";
