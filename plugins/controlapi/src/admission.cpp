@@ -5,6 +5,7 @@
 #include "admission/review.h"
 #include "errors.h"
 #include "privileges/grant.h"
+#include "swarm/known_labels.h"
 #include "swarm/plugin.h"
 
 namespace swarm::controlapi {
@@ -33,14 +34,21 @@ AdmissionProviders::AdmissionProviders(InstanceContext& context)
   for (void* found : context.FindAll(admission::Advisor::kRole))
     advisors_.push_back(static_cast<const admission::Advisor*>(found));
   for (void* found : context.FindAll(KnownLabels::kRole)) {
-    for (KnownLabel& label : static_cast<KnownLabels*>(found)->List()) {
-      labels_.push_back(std::move(label));
+    for (const KnownLabel& known : static_cast<KnownLabels*>(found)->List()) {
+      using Label = services::LabelList::Label;
+      Label* label = labels_.add_labels();
+      label->set_key(known.key);
+      if (known.place == LabelPlace::kContainer) label->set_place(Label::CONTAINER);
+      if (known.place == LabelPlace::kNode) label->set_place(Label::NODE);
     }
   }
 }
 
-Status AdmissionProviders::Check(const ServiceRequest& request) const {
+Status AdmissionProviders::Check(const ServiceRequest& request,
+                                 const pb::ServiceSpec* previous) const {
   for (Admission* provider : providers_) SWARM_RETURN_IF_ERROR(provider->Check(request));
+  SWARM_RETURN_IF_ERROR(
+      services::CheckOwnLabels(request.spec, &labels_, {request.stored, previous}));
   return privileges_decided_ ? Status::Ok() : RefusePrivileges(request);
 }
 

@@ -3,8 +3,8 @@
 
 #include <vector>
 
+#include "service/label_warnings.h"
 #include "swarm/admission.h"
-#include "swarm/known_labels.h"
 
 namespace swarm {
 class InstanceContext;
@@ -24,19 +24,20 @@ class AdmissionProviders {
   AdmissionProviders() = default;
   explicit AdmissionProviders(InstanceContext& context);
 
-  // Returns the first refusal, or OK.
-  Status Check(const ServiceRequest& request) const;
+  // Returns the first refusal, or OK. `previous` is the spec to which the stored service could roll
+  // back.
+  Status Check(const ServiceRequest& request, const pb::ServiceSpec* previous = nullptr) const;
   // Adds the plugins' warnings about an accepted change to `review`. `from` is empty for a new
   // service.
   void AddWarnings(const pb::ServiceSpec& from, const pb::ServiceSpec& to, const Reader& store,
                    admission::Review& review) const;
   // Returns the client for the admission servers, or null if no plugin provides one.
   admission::Client* client() const { return client_; }
-  // The labels that plugins read.
-  const std::vector<KnownLabel>& labels() const { return labels_; }
+  // The labels that have an effect with these plugins.
+  const services::LabelList& labels() const { return labels_; }
 
  private:
-  std::vector<KnownLabel> labels_;
+  services::LabelList labels_ = services::LabelsWithoutPlugins();
   std::vector<Admission*> providers_;
   std::vector<const admission::Advisor*> advisors_;
   admission::Client* client_ = nullptr;

@@ -148,8 +148,8 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   if (model::Of(*service).IsJob() && (is_restart || !model::Of(*service).RunsOnlyOnSchedule()))
     BeginRun(backend, service->job_status().job_iteration().index() + 1, service.get());
   SWARM_RETURN_IF_ERROR(CheckIngressPresent(service->spec(), tx));
-  SWARM_RETURN_IF_ERROR(
-      backend.gatekeepers().Check({service->spec(), &stored->spec(), caller, &tx}));
+  SWARM_RETURN_IF_ERROR(backend.gatekeepers().Check({service->spec(), &stored->spec(), caller, &tx},
+                                                    &stored->previous_spec()));
   const char* operation = request.rollback() == Request::PREVIOUS ? "rollback" : "update";
   SWARM_RETURN_IF_ERROR(review.Check(operation, service->spec(), &stored->spec(), tx));
   backend.gatekeepers().AddWarnings(stored->spec(), service->spec(), tx, review);

@@ -13,7 +13,6 @@
 #include "registrar.h"
 #include "reviewed_write.h"
 #include "service/defaults.h"
-#include "service/label_warnings.h"
 #include "service_checks.h"
 #include "service_methods.h"
 #include "service_spec.h"
@@ -139,15 +138,7 @@ void RemoveService(Call call, std::shared_ptr<const pb::RemoveServiceRequest> re
 }
 
 Result<Payload> ListLabels(const Backend& backend, const swarmd::v1::ListLabelsRequest&) {
-  using Label = services::LabelList::Label;
-  services::LabelList out = services::LabelsWithoutPlugins();
-  for (const KnownLabel& known : backend.gatekeepers().labels()) {
-    Label* label = out.add_labels();
-    label->set_key(known.key);
-    if (known.place == LabelPlace::kContainer) label->set_place(Label::CONTAINER);
-    if (known.place == LabelPlace::kNode) label->set_place(Label::NODE);
-  }
-  return Payload::Of(std::move(out));
+  return Payload::Of(services::LabelList(backend.gatekeepers().labels()));
 }
 
 }  // namespace

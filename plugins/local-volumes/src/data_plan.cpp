@@ -229,10 +229,15 @@ class DataPlanner {
     const bool has_files = std::ranges::any_of(
         ties_.ProbesOf(mount.name), [](const auto& probe) { return probe.second.has_files(); });
     if (mount.external()) {
-      Add(*service, VolumeNotice::CHANGED_MOUNT,
-          data +
-              " is external, but no node reports it, so it starts empty: check its name with "
-              "`swarmctl volume ls`, or import its files first");
+      // A Docker Engine that has joined by itself may have the volume without reporting it.
+      const auto nodes = store_.Find<pb::Node>(By::All()).value();
+      const bool is_certain = std::ranges::all_of(nodes, [](const auto& node) {
+        return node->status().state() != pb::NodeStatus::READY || ServesVolumes(*node);
+      });
+      Add(*service, is_certain ? VolumeNotice::REFUSAL : VolumeNotice::CHANGED_MOUNT,
+          absl::StrCat(data, " is external, but no node reports it",
+                       is_certain ? "" : ", so it may start empty",
+                       ": check its name with `swarmctl volume ls`, or create or import it first"));
     } else if (!has_files && !model::Of(*service).IsDisposable() &&
                reported_empty_.insert(mount.name).second) {
       Add(*service, VolumeNotice::NOTE, data + " starts empty");

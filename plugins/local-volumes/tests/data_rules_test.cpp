@@ -626,7 +626,7 @@ TEST_F(DataRulesTest, APlanWarnsIfPlacementSeparatesAServiceFromItsData) {
 TEST_F(DataRulesTest, APlanWarnsOfAMissingExternalVolume) {
   pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
   FirstMount(db).clear_volume_options();
-  EXPECT_THAT(PlanOf({db}), HasSubstr("CHANGED_MOUNT volume data is external, but no node"));
+  EXPECT_THAT(PlanOf({db}), HasSubstr("REFUSAL volume data is external, but no node"));
   Report("n2", {Probed("data", Probe("a", false))});
   EXPECT_EQ(PlanOf({db}), "");
 }

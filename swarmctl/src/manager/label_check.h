@@ -1,4 +1,4 @@
-// Warns of labels with the prefix `swarm.` that have no effect in the cluster.
+// Finds labels with the prefix `swarm.` that have no effect in the cluster.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace swarm::ctl {
 
-// Asks the leader at most once, and ignores a failure, because it only affects a warning.
+// Asks the leader at most once, and ignores a failure, because the leader checks each write too.
 class LabelCheck {
  public:
   explicit LabelCheck(Invocation& run) : run_(run) {}
@@ -19,16 +19,28 @@ class LabelCheck {
   template <class Spec>
   void Warn(const std::string& subject, const Spec& spec) {
     if (!services::HasOwnLabels(spec)) return;
-    if (!known_) {
-      known_.emplace(
-          run_.client.Call(swarmd::v1::Labels::kListLabels, ::swarmd::v1::ListLabelsRequest()));
-    }
-    const services::LabelList* known = known_->ok() ? &**known_ : nullptr;
+    const services::LabelList* known = Known();
     const std::string start = subject + ": ";
     for (const std::string& text : services::LabelWarnings(spec, known)) run_.Warn(start + text);
   }
 
+  // For a service of a Compose file: moves the labels of users' plugins to where they work, and
+  // fails if a label is a mistake, even if the stored service has that label.
+  Status Settle(pb::ServiceSpec* spec) {
+    if (!services::HasOwnLabels(*spec)) return Status::Ok();
+    services::MoveLabelsToService(Known(), spec);
+    return services::CheckOwnLabels(*spec, Known());
+  }
+
  private:
+  const services::LabelList* Known() {
+    if (!known_) {
+      known_.emplace(
+          run_.client.Call(swarmd::v1::Labels::kListLabels, ::swarmd::v1::ListLabelsRequest()));
+    }
+    return known_->ok() ? &**known_ : nullptr;
+  }
+
   Invocation& run_;
   std::optional<Result<services::LabelList>> known_;
 };

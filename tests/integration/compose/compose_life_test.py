@@ -27,7 +27,7 @@ import built  # noqa: E402
 import debian  # noqa: E402
 import machines  # noqa: E402
 import registry  # noqa: E402
-from machines import BRIDGE, check, eventually  # noqa: E402
+from machines import BRIDGE, eventually  # noqa: E402
 
 STEPS = ["first start", "restart", "crash", "reboot", "changed variable", "moved tag", "pull", "down and up"]
 # Between them, these have each restart policy, condition and layout of networks.

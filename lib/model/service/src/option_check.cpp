@@ -26,9 +26,9 @@ OptionCheck::OptionCheck(const Workload& service, std::string_view plugin) : ser
   for (const option::Declaration* one : option::All()) {
     if (one->plugin != plugin || one->written) continue;
     if (const std::string* text = service.TextOf(*one)) {
-      // A wrong flag that needs no plugin gets a warning instead: see service/label_warnings.h.
-      const bool only_warned = plugin.empty() && one->type == option::Type::kFlag;
-      if (const std::string why = one->WhyInvalid(*text); !why.empty() && !only_warned)
+      // services::CheckOwnLabels refuses a wrong flag that needs no plugin.
+      const bool is_checked_later = plugin.empty() && one->type == option::Type::kFlag;
+      if (const std::string why = one->WhyInvalid(*text); !why.empty() && !is_checked_later)
         Refuse(*one, why);
     }
     if (plugin.empty() || FamilyOf(one->key) == family) continue;

@@ -1,5 +1,7 @@
 #include "service/label_warnings.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <map>
@@ -80,13 +82,26 @@ std::string WhyUnfit(std::string_view plugin, const pb::ServiceSpec& spec) {
   return "the image has a digest and no tag to follow; write it as NAME:TAG";
 }
 
+const LabelList& KnownOrOwn(const LabelList* known) {
+  static const LabelList own = LabelsWithoutPlugins();
+  return known != nullptr ? *known : own;
+}
+
+const LabelMap& LabelsAt(const pb::ServiceSpec& spec, Listed::Place place) {
+  return place == Listed::SERVICE ? spec.annotations().labels() : spec.task().container().labels();
+}
+
+// Why a label has no effect.
+struct LabelFault {
+  std::string why;          // the end of the sentence, or "" if the label takes effect
+  bool is_mistake = false;  // no change to the cluster would give it an effect
+};
+
 class LabelJudge {
  public:
   // `service` is null if the labels belong to a node.
   LabelJudge(const LabelList* known, const pb::ServiceSpec* service)
-      : leader_answered_(known != nullptr),
-        known_(leader_answered_ ? *known : LabelsWithoutPlugins()),
-        service_(service) {}
+      : leader_answered_(known != nullptr), known_(KnownOrOwn(known)), service_(service) {}
 
   void CheckLabels(const LabelMap& labels, Listed::Place place) {
     std::map<std::string, std::string> sorted;
@@ -99,7 +114,7 @@ class LabelJudge {
         truncated_ = true;
         return;
       }
-      std::string why = WhyIgnored(key, value, kPlaces[place]);
+      std::string why = FaultOf(key, value, kPlaces[place]).why;
       if (why.empty()) continue;
       ++count_;
       keys_by_reason_[std::move(why)].push_back(ShownLabel(key));
@@ -118,24 +133,23 @@ class LabelJudge {
     return out;
   }
 
- private:
-  // Returns the end of the warning's sentence, or "" if the label takes effect.
-  std::string WhyIgnored(const std::string& key, const std::string& value,
-                         const LabelPlaceInfo& here) const {
+  LabelFault FaultOf(const std::string& key, const std::string& value,
+                     const LabelPlaceInfo& here) const {
     const Declaration* own = option::Find(key);
     const bool own_here = own != nullptr && (own->places & here.bit) != 0;
     const bool listed = IsListed(known_, key, here.place);
     if (!listed && !own_here) return WhyUnknown(key, own, here);
-    if (IsTurnedOff(own, value)) return "";
+    if (IsTurnedOff(own, value)) return {};
     if (own_here && own->type == option::Type::kFlag && value != "true") {
-      return " with this value; write true or false";
+      return {" with this value; write true or false", true};
     }
     const std::string plugin(own_here ? own->plugin : "");
-    if (!listed) return WhyNotListed(plugin);
+    if (!listed) return {WhyNotListed(plugin)};
     const std::string unfit = service_ != nullptr ? WhyUnfit(plugin, *service_) : "";
-    return unfit.empty() ? "" : ": " + unfit;
+    return {unfit.empty() ? "" : ": " + unfit};
   }
 
+ private:
   std::string WhyNotListed(const std::string& plugin) const {
     if (plugin.empty()) return ": the leader's release does not know it; upgrade the managers";
     if (leader_answered_)
@@ -146,25 +160,25 @@ class LabelJudge {
            " leads, and the leader has not reported its plugins";
   }
 
-  std::string WhyUnknown(const std::string& key, const Declaration* own,
-                         const LabelPlaceInfo& here) const {
+  LabelFault WhyUnknown(const std::string& key, const Declaration* own,
+                        const LabelPlaceInfo& here) const {
     if (IsWrittenLabel(key)) {
-      return " here: only swarmd and swarmctl write such a label; remove it";
+      return {" here: only swarmd and swarmctl write such a label; remove it"};
     }
     for (const LabelPlaceInfo& other : kPlaces) {
       const bool belongs =
           (own != nullptr && (own->places & other.bit) != 0) || IsListed(known_, key, other.place);
       if (!belongs) continue;
-      return " on " + std::string(here.noun) + ", only on " + std::string(other.noun) + "; use " +
-             std::string(other.how);
+      return {fmt::format(" on {}, only on {}; use {}", here.noun, other.noun, other.how), true};
     }
     if (own != nullptr && (own->places & (option::kCluster | option::kPayload)) != 0) {
-      return " on " + std::string(here.noun) + "; docs/reference/labels.md says where it belongs";
+      return {fmt::format(" on {}; docs/reference/labels.md says where it belongs", here.noun),
+              true};
     }
     const std::string nearest = Nearest(key);
-    return ": no loaded plugin knows such a label; " +
-           (nearest.empty() ? "load the plugin that reads it, or remove it"
-                            : "did you mean " + nearest + "?");
+    const std::string start = ": no loaded plugin knows such a label; ";
+    if (nearest.empty()) return {start + "load the plugin that reads it, or remove it"};
+    return {start + "did you mean " + nearest + "?", true};
   }
 
   // Returns a user-settable label of which `key` could be a typo, or "".
@@ -173,7 +187,11 @@ class LabelJudge {
     const std::string lower = base::ToLower(key);
     std::string out;
     std::size_t least = std::min<std::size_t>((key.size() - option::kPrefix.size()) / 3, 3) + 1;
+    std::string extended;  // swarm.backup, for swarm.backup-exclude
     const auto consider = [&](std::string_view name) {
+      if (lower.starts_with(name) && name.size() > extended.size() &&
+          std::string_view("._-").contains(lower[name.size()]))
+        extended = name;
       const std::size_t distance = base::EditDistance(lower, name);
       if (distance >= least || name.ends_with('.')) return;
       least = distance;
@@ -185,11 +203,11 @@ class LabelJudge {
     for (const Listed& one : known_.labels()) {
       if (option::Find(one.key()) == nullptr) consider(one.key());
     }
-    return out;
+    return out.empty() ? extended : out;
   }
 
   const bool leader_answered_;
-  const LabelList known_;
+  const LabelList& known_;
   const pb::ServiceSpec* const service_;
   std::map<std::string, std::vector<std::string>> keys_by_reason_;
   std::size_t count_ = 0;
@@ -223,6 +241,49 @@ bool HasOwnLabels(const pb::ServiceSpec& spec) {
 }
 
 bool HasOwnLabels(const pb::NodeSpec& spec) { return AnyIsOwn(spec.annotations().labels()); }
+
+Status CheckOwnLabels(const pb::ServiceSpec& spec, const LabelList* known,
+                      std::initializer_list<const pb::ServiceSpec*> earlier) {
+  // The search for a similar name is slow.
+  constexpr std::size_t kMostUnknown = 100;
+  std::size_t unknown = 0;
+  const LabelJudge judge(known, &spec);
+  for (const Listed::Place place : {Listed::SERVICE, Listed::CONTAINER}) {
+    for (const auto& label : LabelsAt(spec, place)) {
+      const auto has_it = [&](const pb::ServiceSpec* other) {
+        if (other == nullptr) return false;
+        const auto found = LabelsAt(*other, place).find(label.first);
+        return found != LabelsAt(*other, place).end() && found->second == label.second;
+      };
+      if (!label.first.starts_with(option::kPrefix) || std::ranges::any_of(earlier, has_it))
+        continue;
+      const LabelFault fault = judge.FaultOf(label.first, label.second, kPlaces[place]);
+      if (fault.is_mistake || (!fault.why.empty() && ++unknown > kMostUnknown)) {
+        return {Code::kInvalidArgument,
+                fmt::format("label {} of service {} would have no effect{}",
+                            ShownLabel(label.first), spec.annotations().name(), fault.why)};
+      }
+    }
+  }
+  return Status::Ok();
+}
+
+void MoveLabelsToService(const LabelList* known, pb::ServiceSpec* spec) {
+  const auto belongs_to_service = [&list = KnownOrOwn(known)](const std::string& key) {
+    if (const Declaration* own = option::Find(key))
+      return !own->written &&
+             (own->places & (option::kService | option::kContainer)) == option::kService;
+    return IsListed(list, key, Listed::SERVICE) && !IsListed(list, key, Listed::CONTAINER);
+  };
+  if (!AnyIsOwn(spec->task().container().labels())) return;
+  LabelMap& from = *spec->mutable_task()->mutable_container()->mutable_labels();
+  LabelMap& to = *spec->mutable_annotations()->mutable_labels();
+  for (auto label = from.begin(); label != from.end();) {
+    const bool moves =
+        belongs_to_service(label->first) && to.insert(*label).first->second == label->second;
+    label = moves ? from.erase(label) : std::next(label);
+  }
+}
 
 std::vector<std::string> LabelWarnings(const pb::ServiceSpec& spec, const LabelList* known) {
   LabelJudge judge(known, &spec);

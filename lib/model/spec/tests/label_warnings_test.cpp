@@ -100,6 +100,36 @@ TEST_F(LabelWarningsTest, WarnsOfValuesAndServicesThatAPluginIgnores) {
   EXPECT_THAT(WarningsFor(follows), HasSubstr("would run the job again"));
 }
 
+TEST_F(LabelWarningsTest, MistakesAreRefusedUnlessTheyAreStored) {
+  DeclareLabel("swarm.backups");
+  for (const pb::ServiceSpec& spec :
+       {With({{"swarm.volume", "shared"}}), With({{"swarm.backup-exclude", "true"}}),
+        With({{"swarm.check-ports", "no"}}), With({{"swarm.engine-host", "true"}}),
+        With({}, {{"swarm.backup", "false"}})}) {
+    EXPECT_THAT(CheckOwnLabels(spec, &known_, {&spec_}).message(), HasSubstr("have no effect"));
+    EXPECT_TRUE(CheckOwnLabels(spec, &known_, {nullptr, &spec}).ok());
+  }
+  // A plugin's own label, another tool's label, and the label of a plugin that is not loaded.
+  for (const char* key :
+       {"swarm.backups", "swarm.cronjob.enable", "swarm.autoscaler", "swarm.backup"})
+    EXPECT_TRUE(CheckOwnLabels(With({{key, "true"}}), &known_).ok()) << key;
+}
+
+TEST_F(LabelWarningsTest, LabelsOfTheServiceMoveThereFromItsContainers) {
+  DeclareLabel("swarm.keep");
+  const Pairs staying = {{"swarm.executor", "oci"}, {"swarm.volumes", "shared"}, {"team", "a"}};
+  Pairs written = staying;
+  written.insert({{"swarm.backup", "false"}, {"swarm.keep", ""}});
+  pb::ServiceSpec spec = With({{"swarm.volumes", "exclusive"}}, written);
+  MoveLabelsToService(&known_, &spec);
+  const auto pairs = [](const option::Labels& labels) {
+    return Pairs(labels.begin(), labels.end());
+  };
+  EXPECT_EQ(pairs(spec.task().container().labels()), staying);
+  EXPECT_EQ(pairs(spec.annotations().labels()),
+            (Pairs{{"swarm.backup", "false"}, {"swarm.keep", ""}, {"swarm.volumes", "exclusive"}}));
+}
+
 TEST_F(LabelWarningsTest, TheTextIsBoundedAndPlain) {
   Pairs many = {{"swarm.\x1b" + std::string(100'000, 'a'), ""}};
   for (int i = 0; i < 10'000; ++i) many["swarm.x" + std::to_string(i)] = "";
