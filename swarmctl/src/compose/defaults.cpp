@@ -24,7 +24,23 @@ Status FillInVariables(Node* map, const Scope& scope, Context* context) {
   return Status::Ok();
 }
 
+// Compose also takes the words of `restart` as a condition.
+void UseSwarmsRestartCondition(Node* node) {
+  for (const char* key : {"deploy", "restart_policy", "condition"}) {
+    node = node->Find(key);
+    if (!node) return;
+  }
+  if (node->scalar == "no") node->scalar = "none";
+  if (node->scalar == "always" || node->scalar == "unless-stopped") node->scalar = "any";
+}
+
 Status AddServiceDefaults(Node* service, const Scope& scope, Context* context) {
+  // An unset variable leaves an empty entry.
+  for (const char* key : {"dns", "dns_search", "dns_opt"}) {
+    if (Node* list = service->Find(key))
+      std::erase_if(list->items, [](const Node& item) { return item.scalar.empty(); });
+  }
+  UseSwarmsRestartCondition(service);
   if (Node* needs = service->Find("depends_on")) {
     for (Entry& entry : needs->entries) {
       SetDefault(&entry.value, "condition", TextNode("service_started", entry.place));

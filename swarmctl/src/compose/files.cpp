@@ -88,11 +88,10 @@ Result<variables::Lookup> Files::AddDotEnv(const variables::Lookup& outside,
   const std::string path = JoinPath(folder, ".env");
   const Status& status = Cached(path).status();
   if (status.ok()) return AddVariables(outside, {TextNode(path, {})});
-  // A Python virtual environment is often a folder named .env, so a folder gets no warning.
-  if (!IsMissing(status) && status.cause() != Cause::kIsDirectory) {
-    context_->warnings.push_back(status.message() + "; its variables are left out");
-  }
-  return outside;
+  // A Python virtual environment is often a folder named .env.
+  if (IsMissing(status) || status.cause() == Cause::kIsDirectory) return outside;
+  return Status(Code::kInvalidArgument,
+                status.message() + "; make it readable, or name another file with --env-file");
 }
 
 }  // namespace swarm::ctl::compose

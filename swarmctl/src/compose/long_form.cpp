@@ -99,13 +99,8 @@ class LongFormConverter {
       kept.push_back(std::move(entry));
     }
     map->entries = std::move(kept);
-    for (const Schema& key : schema.keys) {
-      const Node* value = key.required ? map->Find(key.name) : map;
-      if (!value || value->kind == Kind::kNull) {
-        return ErrorAt(map->place, what + " needs the key " + std::string(key.name));
-      }
-    }
-    return Status::Ok();
+    // `extends` is gone before files are merged.
+    return schema.name == "extends" ? CheckRequiredKeys(*map, schema, what) : Status::Ok();
   }
 
   Status Value(Node* node, const Schema& key, const std::string& what) {
@@ -262,7 +257,7 @@ class LongFormConverter {
     if (item->kind == Kind::kNull) return ErrorAt(item->place, "an item of " + what + " is empty");
     if (text && key.shape == Shape::kPorts) return Status::Ok();
     if (text && key.shape == Shape::kMounts) {
-      SWARM_ASSIGN_OR_RETURN(*item, ParseShortMount(*item, context_));
+      SWARM_ASSIGN_OR_RETURN(*item, ParseShortMount(*item));
     } else if (text && key.shape == Shape::kDevices) {
       SWARM_ASSIGN_OR_RETURN(*item, ParseShortDevice(*item));
     } else if (item->kind != Kind::kMap && (!text || key.short_key.empty())) {
@@ -271,6 +266,7 @@ class LongFormConverter {
     // Items are replaced whole, so tags inside them have nothing to act on.
     SWARM_RETURN_IF_ERROR(Map(item, key, what));
     RemoveTags(item);
+    SWARM_RETURN_IF_ERROR(CheckRequiredKeys(*item, key, what));
     const Place place = item->place;
     if (key.shape == Shape::kMounts) {
       const bool bind = SetDefault(item, "type", TextNode("volume", place)).scalar == "bind";
@@ -346,8 +342,8 @@ class LongFormConverter {
       if (!IsExtension(entry.key)) return UnknownKey(entry, {}, what + ".external");
     }
     *external = PlainNode("true", external->place);
-    if (name) SetDefault(map, "name", *name);
-    return Status::Ok();
+    if (!name || SetDefault(map, "name", *name).scalar == name->scalar) return Status::Ok();
+    return ErrorAt(name->place, what + ".external.name differs from name; remove one of them");
   }
 
   const Scope& scope_;
@@ -359,6 +355,27 @@ class LongFormConverter {
 Status ToLongForm(Node* map, const Schema& schema, const std::string& what, const Scope& scope,
                   Context* context) {
   return LongFormConverter(scope, context).Map(map, schema, what);
+}
+
+Status CheckRequiredKeys(const Node& map, const Schema& schema, const std::string& what) {
+  if (map.kind != Kind::kMap) return Status::Ok();
+  for (const Schema& key : schema.keys) {
+    const Node* value = key.required ? map.Find(key.name) : &map;
+    if (!value || value->kind == Kind::kNull)
+      return ErrorAt(map.place, what + " needs the key " + std::string(key.name));
+  }
+  for (const Entry& entry : map.entries) {
+    const Schema* key = schema.Find(entry.key);
+    if (!key || key->keys.empty()) continue;
+    const std::string inner = Below(what, entry.key);
+    if (key->shape == Shape::kMap) {
+      SWARM_RETURN_IF_ERROR(CheckRequiredKeys(entry.value, *key, inner));
+      continue;
+    }
+    for (const Entry& named : entry.value.entries)
+      SWARM_RETURN_IF_ERROR(CheckRequiredKeys(named.value, *key, Below(inner, named.key)));
+  }
+  return Status::Ok();
 }
 
 Result<Node> LongPorts(const Node& list, const std::string& what) {

@@ -17,4 +17,8 @@ Status ToLongForm(Node* map, const Schema& schema, const std::string& what, cons
 // Returns the long form of a list of ports that comes from flags rather than from a file.
 Result<Node> LongPorts(const Node& list, const std::string& what);
 
+// Fails if a map lacks a required key. A later file may add such a key, so call it after merging.
+// ToLongForm has already checked the items of lists, which are never merged.
+Status CheckRequiredKeys(const Node& map, const Schema& schema, const std::string& what);
+
 }  // namespace swarm::ctl::compose

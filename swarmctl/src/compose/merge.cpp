@@ -2,6 +2,7 @@
 
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 
 #include "compose/paths.h"
@@ -75,6 +76,16 @@ void MergeSubnets(Node over, const Schema& key, Node* base) {
   *base = std::move(over);
 }
 
+void RemoveResetHosts(const Node& over, Node* base) {
+  std::unordered_set<std::string> reset;
+  for (const Node& item : over.items) {
+    if (item.tag == kResetTag) reset.insert(item.scalar);
+  }
+  std::erase_if(base->items, [&reset](const Node& item) {
+    return reset.contains(item.scalar.substr(0, item.scalar.find('=')));
+  });
+}
+
 void MergeValues(Node over, const Schema& key, Node* base) {
   if (over.kind == Kind::kScalar || key.merging == Merging::kWhole ||
       key.shape == Shape::kAnything ||
@@ -83,13 +94,14 @@ void MergeValues(Node over, const Schema& key, Node* base) {
   } else if (key.merging == Merging::kBySubnet) {
     MergeSubnets(std::move(over), key, base);
   } else if (over.kind == Kind::kList) {
+    if (key.shape == Shape::kHosts) RemoveResetHosts(over, base);
     for (Node& item : over.items) base->items.push_back(std::move(item));
     RemoveRepeatedItems(base, key);
   } else if (key.shape == Shape::kMap) {
     MergeMaps(std::move(over), key, base);
   } else {
     MergeEntries(std::move(over), base, [&key](const std::string&, Node later, Node* earlier) {
-      if (later.kind == Kind::kMap && key.shape != Shape::kUlimits) {
+      if (later.kind == Kind::kMap && earlier->kind == Kind::kMap) {
         MergeMaps(std::move(later), key, earlier);
       } else if (later.kind != Kind::kNull || key.shape == Shape::kVariables) {
         *earlier = std::move(later);
@@ -130,6 +142,7 @@ void RemoveRepeatedItems(Node* list, const Schema& key) {
 void RemoveTags(Node* node) {
   node->tag.clear();
   std::erase_if(node->entries, [](const Entry& entry) { return entry.value.tag == kResetTag; });
+  std::erase_if(node->items, [](const Node& item) { return item.tag == kResetTag; });
   for (Entry& entry : node->entries) RemoveTags(&entry.value);
   for (Node& item : node->items) RemoveTags(&item);
 }

@@ -17,6 +17,8 @@ struct Origins {
   // By the service's key, including services of inactive profiles. It is the first file that has
   // the service. For an included service, it is the first file of all.
   std::map<std::string, std::string> services;
+  bool removes_orphans = false;  // COMPOSE_REMOVE_ORPHANS: even the services of other files go
+  bool ignores_orphans = false;  // COMPOSE_IGNORE_ORPHANS: even deleted services stay
 };
 
 // `paths` are the files as they were opened, and `folder` is absolute.

@@ -21,6 +21,13 @@ std::string FolderOf(const std::string& file) {
 Status MakeAbsolute(Node* path, const Scope& scope) {
   std::string& text = path->scalar;
   if (text.starts_with('~')) {
+    // Versions of Compose disagree about this form, and none takes it for a user's home.
+    if (text.size() > 1 && text[1] != '/') {
+      return ErrorAt(
+          path->place,
+          "~ stands only for your own home, as in ~/data; write the whole path in place of " +
+              text);
+    }
     const std::string home = scope.lookup("HOME").value_or("");
     if (home.empty()) return ErrorAt(path->place, "~ stands for HOME, which is not set");
     text = JoinPath(scope.folder, home + "/" + text.substr(1));

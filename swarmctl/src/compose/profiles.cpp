@@ -2,29 +2,25 @@
 
 #include <algorithm>
 #include <unordered_map>
-#include <unordered_set>
 
 namespace swarm::ctl::compose {
 
 Status ApplyProfiles(Node* services, const std::set<std::string>& active, Context* context) {
-  std::unordered_set<std::string> present;
   // For each inactive service, a profile that would activate it.
   std::unordered_map<std::string, std::string> inactive;
   for (Entry& service : services->entries) {
     const Node profiles = TakeEntry(&service.value, "profiles").value_or(Node());
     const auto is_active = [&active](const Node& name) { return active.contains(name.scalar); };
-    if (profiles.items.empty() || active.contains("*") ||
-        std::ranges::any_of(profiles.items, is_active)) {
-      present.insert(service.key);
-    } else {
+    if (!profiles.items.empty() && !active.contains("*") &&
+        std::ranges::none_of(profiles.items, is_active)) {
       inactive.emplace(service.key, profiles.items[0].scalar);
     }
   }
   std::erase_if(services->entries,
                 [&](const Entry& entry) { return inactive.contains(entry.key); });
 
-  const auto is_dropped = [&present](const Entry& need) {
-    return !present.contains(need.key) && ScalarOf(need.value, "required") == "false";
+  const auto is_dropped = [&inactive](const Entry& need) {
+    return inactive.contains(need.key) && ScalarOf(need.value, "required") == "false";
   };
   for (Entry& service : services->entries) {
     Node* needs = service.value.Find("depends_on");

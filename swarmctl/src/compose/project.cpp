@@ -11,8 +11,10 @@
 #include "compose/fates.h"
 #include "compose/files.h"
 #include "compose/loader.h"
+#include "compose/long_form.h"
 #include "compose/paths.h"
 #include "compose/profiles.h"
+#include "compose/scalars.h"
 #include "compose/value_files.h"
 
 namespace swarm::ctl::compose {
@@ -20,20 +22,18 @@ namespace {
 
 // From each list, the first file that exists is read.
 using FileNames = std::array<const char*, 4>;
-constexpr FileNames kUsualFiles = {"compose.yaml", "compose.yml", "docker-compose.yaml",
-                                   "docker-compose.yml"};
+constexpr FileNames kUsualFiles = {"compose.yaml", "compose.yml", "docker-compose.yml",
+                                   "docker-compose.yaml"};
 constexpr FileNames kOverrideFiles = {"compose.override.yml", "compose.override.yaml",
                                       "docker-compose.override.yml",
                                       "docker-compose.override.yaml"};
-constexpr const char* kNameVariable = "COMPOSE_PROJECT_NAME";
 
-// Derives a project name from the folder's name, keeping the same characters as Compose.
-std::string NameOfFolder(const std::string& folder) {
-  std::string name = base::ToLower(std::filesystem::path(folder).filename().string());
-  std::erase_if(name, [](char c) {
-    return !(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9') && c != '_' && c != '-';
-  });
-  return name.erase(0, name.find_first_not_of("_-"));
+// Reads a variable that turns something on, with the words that Compose knows.
+Result<bool> IsTurnedOn(const variables::Lookup& lookup, const std::string& variable) {
+  const std::string text = base::ToLower(lookup(variable).value_or(""));
+  if (text == "1" || text == "t" || text == "0" || text == "f") return text == "1" || text == "t";
+  if (const auto value = ParseBoolean(text); value || text.empty()) return value.value_or(false);
+  return Status(Code::kInvalidArgument, variable + " must be true or false, not \"" + text + "\"");
 }
 
 class ProjectReader {
@@ -49,9 +49,10 @@ class ProjectReader {
     const std::string separator = scope_.lookup("COMPOSE_PATH_SEPARATOR").value_or("");
     paths = base::SplitNonEmpty(scope_.lookup("COMPOSE_FILE").value_or(""),
                                 separator.empty() ? ":" : separator);
-    if (paths.empty()) return FindUsualFiles();
+    if (paths.empty()) paths = FindUsualFiles();
+    if (paths.empty()) return paths;
     const std::string folder = FolderOfFirst(paths);
-    if (sources_.variable_files.empty() && folder != first_folder) {
+    if (reads_dot_env_ && folder != first_folder) {
       SWARM_ASSIGN_OR_RETURN(scope_.lookup, files_.AddDotEnv(scope_.lookup, folder));
     }
     return paths;
@@ -66,14 +67,16 @@ class ProjectReader {
       SWARM_ASSIGN_OR_RETURN(std::vector<Node> more, files_.ReadDocuments(Located(path), {}));
       for (Node& document : more) documents.push_back(std::move(document));
     }
-    std::error_code error;
-    scope_.folder = JoinPath(std::filesystem::current_path(error).string(), FolderOfFirst(paths));
+    scope_.folder = Absolute(FolderOfFirst(paths));
     Project project;
     SWARM_RETURN_IF_ERROR(ChooseName(documents, &project));
     if (only_name) return project;
     SWARM_ASSIGN_OR_RETURN(project.root,
                            Loader(&files_, &context_).Load(std::move(documents), scope_));
+    SWARM_RETURN_IF_ERROR(CheckRequiredKeys(project.root, FileSchema(), ""));
+    if (Node* name = project.root.Find("name")) name->scalar = project.name;
     if (Node* services = project.root.Find("services")) {
+      SWARM_RETURN_IF_ERROR(NoteOrigins(*services, paths, &project.origins));
       project.service = KeyOfNamedService(*services, project.name);
       SWARM_RETURN_IF_ERROR(
           ApplyProfiles(services, ActiveProfiles(services->Find(project.service)), &context_));
@@ -100,26 +103,46 @@ class ProjectReader {
     return paths[0].empty() ? sources_.folder : FolderOf(Located(paths[0]));
   }
 
+  static std::string Absolute(const std::string& path) {
+    std::error_code error;
+    return JoinPath(std::filesystem::current_path(error).string(), path);
+  }
+
   Status ReadVariableFiles(const std::string& folder) {
+    const variables::Lookup& environment = sources_.environment;
+    std::vector<std::string> names = sources_.variable_files;
+    if (names.empty())
+      names = base::SplitNonEmpty(environment("COMPOSE_ENV_FILES").value_or(""), ",");
+    SWARM_ASSIGN_OR_RETURN(const bool disabled,
+                           IsTurnedOn(environment, "COMPOSE_DISABLE_ENV_FILE"));
+    reads_dot_env_ = names.empty() && !disabled;
     std::vector<Node> paths;
-    paths.reserve(sources_.variable_files.size());
-    for (const std::string& path : sources_.variable_files) {
-      paths.push_back(TextNode(Located(path), {}));
-    }
-    SWARM_ASSIGN_OR_RETURN(scope_.lookup, paths.empty()
-                                              ? files_.AddDotEnv(sources_.environment, folder)
-                                              : files_.AddVariables(sources_.environment, paths));
+    paths.reserve(names.size());
+    for (const std::string& name : names) paths.push_back(TextNode(Located(name), {}));
+    SWARM_ASSIGN_OR_RETURN(scope_.lookup, reads_dot_env_ ? files_.AddDotEnv(environment, folder)
+                                                         : files_.AddVariables(environment, paths));
     return Status::Ok();
   }
 
   std::vector<std::string> FindUsualFiles() {
-    const auto exists = [this](const char* name) { return files_.Exists(Located(name)); };
+    std::vector<std::string> paths = UsualFilesIn("");
+    for (std::string folder = Absolute(sources_.folder); paths.empty() && folder.size() > 1;) {
+      folder = FolderOf(folder);
+      paths = UsualFilesIn(folder);
+    }
+    return paths;
+  }
+
+  std::vector<std::string> UsualFilesIn(const std::string& folder) {
+    const auto exists = [&](const char* name) {
+      return files_.Exists(Located(JoinPath(folder, name)));
+    };
     const auto usual = std::ranges::find_if(kUsualFiles, exists);
     if (usual == kUsualFiles.end()) return {};
-    std::vector<std::string> paths(1, *usual);
+    std::vector<std::string> paths(1, JoinPath(folder, *usual));
     const auto more = std::ranges::find_if(kOverrideFiles, exists);
     if (more == kOverrideFiles.end()) return paths;
-    paths.emplace_back(*more);
+    paths.push_back(JoinPath(folder, *more));
     // An override file is often meant only for a developer's machine.
     context_.warnings.push_back(paths[1] + " is read too; to leave it out, add -c " + paths[0]);
     return paths;
@@ -128,26 +151,27 @@ class ProjectReader {
   // Sets the project's name. This runs before the files are read in full, because the files may use
   // the name as a variable.
   Status ChooseName(const std::vector<Node>& documents, Project* project) {
-    std::string& name = project->name;
-    name = sources_.name;
-    for (auto document = documents.rbegin(); document != documents.rend(); ++document) {
-      const Node* written = document->Find("name");
-      if (!name.empty() || (written && written->tag == kResetTag)) break;
-      if (!written) continue;
-      variables::Expansion unreported;
-      auto text = variables::Interpolate(written->scalar, scope_.lookup, &unreported);
-      if (!text.ok()) return ErrorAt(written->place, text.status().message());
-      name = *std::move(text);
-    }
-    if (name.empty()) name = scope_.lookup(kNameVariable).value_or("");
-    project->name_from_folder = name.empty();
-    if (name.empty()) name = NameOfFolder(scope_.folder);
-    scope_.lookup = [outside = scope_.lookup, name](const std::string& variable) {
-      std::optional<std::string> value = outside(variable);
-      if (variable == kNameVariable && value.value_or("").empty()) value = name;
-      return value;
+    const bool is_given = !sources_.name.empty();
+    SWARM_ASSIGN_OR_RETURN(project->naming,
+                           ReadNaming(documents, scope_.folder, scope_.lookup, is_given));
+    project->name = is_given ? sources_.name : project->naming.own;
+    scope_.lookup = [outside = scope_.lookup, name = project->name](const std::string& variable) {
+      return variable == kNameVariable ? std::optional(name) : outside(variable);
     };
     return Status::Ok();
+  }
+
+  Status NoteOrigins(const Node& services, std::vector<std::string> paths, Origins* out) const {
+    for (std::string& path : paths) path = Located(path);
+    *out = OriginsOf(services, paths, scope_.folder);
+    SWARM_ASSIGN_OR_RETURN(out->removes_orphans,
+                           IsTurnedOn(scope_.lookup, "COMPOSE_REMOVE_ORPHANS"));
+    SWARM_ASSIGN_OR_RETURN(out->ignores_orphans,
+                           IsTurnedOn(scope_.lookup, "COMPOSE_IGNORE_ORPHANS"));
+    if (!out->removes_orphans || !out->ignores_orphans) return Status::Ok();
+    return {
+        Code::kInvalidArgument,
+        "COMPOSE_REMOVE_ORPHANS and COMPOSE_IGNORE_ORPHANS exclude each other; unset one of them"};
   }
 
   std::string KeyOfNamedService(const Node& services, const std::string& stack) const {
@@ -161,6 +185,7 @@ class ProjectReader {
     if (const Node* own = named_service ? named_service->Find("profiles") : nullptr) {
       for (const Node& name : own->items) active.insert(name.scalar);
     }
+    if (!sources_.profiles.empty()) return active;
     const std::string listed = scope_.lookup("COMPOSE_PROFILES").value_or("");
     for (const std::string& name : base::SplitNonEmpty(listed, ",")) {
       active.emplace(base::Trim(name));
@@ -187,6 +212,7 @@ class ProjectReader {
   Context context_;
   Files files_;
   Scope scope_;
+  bool reads_dot_env_ = false;
 };
 
 }  // namespace

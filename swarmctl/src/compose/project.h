@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "compose/naming.h"
 #include "compose/origins.h"
 #include "config/tree.h"
 #include "swarm/status.h"
@@ -16,11 +17,12 @@ namespace swarm::ctl::compose {
 
 struct Sources {
   // Later files are merged over earlier files; "" is the standard input. If empty, the files of
-  // COMPOSE_FILE are read, or else the default file in `folder` and its override file.
+  // COMPOSE_FILE are read, or else the default file and its override file, from `folder` or the
+  // nearest folder above it that has one.
   std::vector<std::string> files;
-  // If empty, the .env beside the first file is read.
+  // If empty, the files of COMPOSE_ENV_FILES are read, or else .env.
   std::vector<std::string> variable_files;
-  // These profiles are active in addition to those of COMPOSE_PROFILES.
+  // If empty, the profiles of COMPOSE_PROFILES are active.
   std::vector<std::string> profiles;
   // The stack's name, if the command gives one.
   std::string name;
@@ -71,14 +73,13 @@ using WrittenBinds = std::map<std::pair<std::string, std::string>, WrittenBind>;
 // project has `content` instead, if only that project's variables have the value.
 //
 // ReadProject does not check whether the services, networks, volumes, secrets and configs that a
-// service names exist. It only removes a dependency with `required: false` on a service that is not
-// there.
+// service names exist. It only removes a dependency with `required: false` on a service of an
+// inactive profile.
 struct Project {
   config::Node root;
-  // The name from the command, else the files' `name`, else COMPOSE_PROJECT_NAME, else the folder's
-  // name.
+  // The name from the command, else `naming.own`.
   std::string name;
-  bool name_from_folder = false;
+  Naming naming;
   // The key of Sources::service. Empty if the files have no such service.
   std::string service;
   // The absolute folder against which relative paths were resolved.

@@ -326,7 +326,8 @@ std::span<const Row> Table() {
           kInteger),
       Row("services.deploy.resources.reservations.memory", kSize),
       Row("services.deploy.restart_policy", kMap),
-      Row("services.deploy.restart_policy.condition", kWord).Words("none on-failure any"),
+      Row("services.deploy.restart_policy.condition", kWord)
+          .Words("none on-failure any no always unless-stopped"),
       Row("services.deploy.restart_policy.delay", kDuration),
       Row("services.deploy.restart_policy.max_attempts", kInteger),
       Row("services.deploy.restart_policy.window", kDuration),

@@ -22,7 +22,7 @@ Result<std::vector<std::string>> SplitAtColons(const Node& text, const std::stri
 }
 
 // A later option replaces an earlier one.
-void ApplyMountOption(const std::string& option, Node* mount, Context* context) {
+Status ApplyMountOption(const std::string& option, Node* mount) {
   const Place place = mount->place;
   const auto set = [&](const char* group, const char* key, const Node& value) {
     SetDefault(&SetDefault(mount, group, EmptyNode(Kind::kMap, place)), key, value) = value;
@@ -38,14 +38,13 @@ void ApplyMountOption(const std::string& option, Node* mount, Context* context) 
     set("bind", "selinux", TextNode(option, place));
   } else if (std::ranges::contains(kPropagations, lower)) {
     set("bind", "propagation", TextNode(lower, place));
-  } else if (option == "cached" || option == "delegated" || option == "consistent") {
-    context->Warn(place, "the mount option " + option + " has no effect in a swarm");
-  } else {
-    context->Warn(
-        place,
-        "unknown option " + option +
-            " is ignored; a mount has ro, rw, nocopy, z, Z and propagations such as rshared");
+  } else if (option != "cached" && option != "delegated" && option != "consistent") {
+    // Those three matter only on macOS. Any other option may be a misspelt `ro`.
+    return ErrorAt(place,
+                   "unknown option " + option +
+                       "; a mount has ro, rw, nocopy, z, Z and propagations such as rshared");
   }
+  return Status::Ok();
 }
 
 Status AppendHosts(const std::string& name, std::string_view addresses, const Place& place,
@@ -65,7 +64,7 @@ Status AppendHosts(const std::string& name, std::string_view addresses, const Pl
 
 }  // namespace
 
-Result<Node> ParseShortMount(const Node& text, Context* context) {
+Result<Node> ParseShortMount(const Node& text) {
   const Place& place = text.place;
   SWARM_ASSIGN_OR_RETURN(const auto parts, SplitAtColons(text, "source:target:ro"));
   const bool anonymous = parts.size() == 1;
@@ -82,7 +81,7 @@ Result<Node> ParseShortMount(const Node& text, Context* context) {
   if (bind) SetDefault(&mount, "bind", EmptyNode(Kind::kMap, place));
   if (parts.size() < 3) return mount;
   for (const std::string& option : base::SplitNonEmpty(parts[2], ",")) {
-    ApplyMountOption(option, &mount, context);
+    SWARM_RETURN_IF_ERROR(ApplyMountOption(option, &mount));
   }
   return mount;
 }
@@ -111,8 +110,9 @@ Result<Node> ListHosts(const Node& hosts, const std::string& what) {
   }
   for (const Entry& entry : hosts.entries) {
     if (!entry.value.tag.empty()) {
-      return ErrorAt(entry.place, entry.value.tag + " cannot be applied to a single host; write " +
-                                      "extra_hosts: !override, with all hosts");
+      // This item makes the merge drop the host's earlier addresses.
+      list.items.emplace_back(TextNode(entry.key, entry.place)).tag = kResetTag;
+      if (entry.value.tag == kResetTag) continue;
     }
     if (entry.value.kind != Kind::kList) {
       SWARM_RETURN_IF_ERROR(AppendHosts(entry.key, entry.value.scalar, entry.place, &list));

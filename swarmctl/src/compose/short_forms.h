@@ -6,7 +6,7 @@
 namespace swarm::ctl::compose {
 
 // Returns the map for "data:/var/lib/data:ro". Its source is not yet absolute.
-Result<Node> ParseShortMount(const Node& text, Context* context);
+Result<Node> ParseShortMount(const Node& text);
 
 // Returns the map for "/dev/sda:/dev/xvda:rw".
 Result<Node> ParseShortDevice(const Node& text);

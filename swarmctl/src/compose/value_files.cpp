@@ -35,8 +35,9 @@ Status ReadEnvFiles(const Node& list, Node* service, const Scope& scope, Files* 
   variables::Variables values;
   for (const Node& item : list.items) {
     const Node& path = *item.Find("path");
+    const bool optional = ScalarOf(item, "required") == "false";
+    if (optional && (path.scalar.empty() || !files->Exists(path.scalar))) continue;
     if (path.scalar.empty()) return ErrorAt(path.place, "env_file names no file");
-    if (ScalarOf(item, "required") == "false" && !files->Exists(path.scalar)) continue;
     const auto format = ScalarOf(item, "format") == "raw" ? variables::EnvFormat::kRaw
                                                           : variables::EnvFormat::kCompose;
     SWARM_RETURN_IF_ERROR(files->ReadVariables(path.scalar, path.place, format, outside, &values));

@@ -1,6 +1,9 @@
 #include "compose/values.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "base/strings.h"
@@ -76,6 +79,21 @@ Status CheckSize(Node* node, const Key& key, const std::string& what) {
   return WrongShape(*node, what, "a size such as 512m or 1.5g");
 }
 
+// Compose knows the units d and w besides those of Go. Returns "168h36h" for "1w1.5d", or the like.
+std::string WithoutDaysAndWeeks(std::string_view text) {
+  std::string out;
+  while (true) {
+    const std::size_t unit = text.find_first_of("dw");
+    if (unit == text.npos) return out.append(text);
+    const std::size_t begin = text.substr(0, unit).find_last_not_of(".0123456789") + 1;
+    double count = 0;
+    const auto [end, error] = std::from_chars(text.data() + begin, text.data() + unit, count);
+    if (error != std::errc() || end != text.data() + unit) return out.append(text);
+    out += fmt::format("{}{:.12f}h", text.substr(0, begin), count * (text[unit] == 'd' ? 24 : 168));
+    text.remove_prefix(unit + 1);
+  }
+}
+
 // Turns the error of a flag parser into an error at the node's position in its file. Flag parsers
 // put advice on a second line, so the lines are joined.
 Status AsFileError(const Status& status, const Node& node, const std::string& what) {
@@ -132,6 +150,10 @@ Status CheckScalar(Node* node, const Key& key, const std::string& what, Context*
   if (key.shape == Shape::kCpus)
     return AsFileError(ParseNanoCpus(node->scalar).status(), *node, what);
   if (key.shape != Shape::kDuration) return Status::Ok();
+  const std::string in_hours = WithoutDaysAndWeeks(node->scalar);
+  if (const auto duration = gotext::ParseDuration(in_hours);
+      duration.ok() && in_hours != node->scalar)
+    node->scalar = gotext::FormatDuration(*duration);
   return AsFileError(gotext::ParseDuration(node->scalar).status(), *node, what);
 }
 

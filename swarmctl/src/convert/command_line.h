@@ -8,9 +8,15 @@
 
 namespace swarm::ctl::convert {
 
-// Splits at white space, with the quotes and backslashes of a shell. In a text of several lines, a
-// word that begins with # starts a comment, as with Docker's client. In a single line, such a word
-// is an argument, as with Compose.
-Result<std::vector<std::string>> SplitCommand(const std::string& text);
+struct CommandWords {
+  std::vector<std::string> words;
+  // The text from the first unquoted ; & | < or >, which only a shell could run.
+  std::string dropped;
+};
+
+// Splits as Compose does: at white space, with quotes and backslashes, where \t and \n are a tab
+// and a line break. $(...) and text in backticks stay as written, within one word. In a text of
+// several lines, a word that begins with # starts a comment, as with Docker's client.
+Result<CommandWords> SplitCommand(const std::string& text);
 
 }  // namespace swarm::ctl::convert

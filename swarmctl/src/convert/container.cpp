@@ -8,17 +8,24 @@
 #include "convert/conversion.h"
 #include "model/stack.h"
 #include "output/words.h"
+#include "service/label_warnings.h"
 #include "services/service_flags.h"
 #include "template/expand.h"
 
 namespace swarm::ctl::convert {
 namespace {
 
-Status AppendWords(const Fields& command, google::protobuf::RepeatedPtrField<std::string>* out) {
+Status AppendWords(Conversion& all, const Fields& command,
+                   google::protobuf::RepeatedPtrField<std::string>* out) {
   command.AppendTo(out);
-  auto words = SplitCommand(command.text());
-  if (!words.ok()) return command.Error(words.status().message());
-  for (std::string& word : *words) *out->Add() = std::move(word);
+  auto split = SplitCommand(command.text());
+  if (!split.ok()) return command.Error(split.status().message());
+  for (std::string& word : split->words) *out->Add() = std::move(word);
+  if (split->dropped.size() > 1) {
+    all.Warn(command, "as in Compose, the command ends before \"" +
+                          Shortened(OneLine(split->dropped), 40) +
+                          "\"; put that text in quotes, or run the command with sh -c");
+  }
   return Status::Ok();
 }
 
@@ -26,8 +33,8 @@ Status ConvertCommand(Conversion& all, ServiceDraft& service) {
   pb::ContainerSpec& out = service.container();
   const Fields entrypoint = service.fields["entrypoint"];
   const Fields command = service.fields["command"];
-  SWARM_RETURN_IF_ERROR(AppendWords(entrypoint, out.mutable_command()));
-  SWARM_RETURN_IF_ERROR(AppendWords(command, out.mutable_args()));
+  SWARM_RETURN_IF_ERROR(AppendWords(all, entrypoint, out.mutable_command()));
+  SWARM_RETURN_IF_ERROR(AppendWords(all, command, out.mutable_args()));
   // An empty `entrypoint` clears the image's entrypoint, but an empty field in the spec would keep
   // it. So make `command` the entrypoint.
   if (entrypoint && out.command().empty()) out.mutable_command()->Swap(out.mutable_args());
@@ -110,6 +117,7 @@ Status ConvertContainer(Conversion& all, ServiceDraft& service) {
   ConvertEnvironment(given["environment"], &out);
   ConvertNames(given, &out);
   given["labels"].InsertInto(out.mutable_labels());
+  services::MoveLabelsToService(nullptr, &service.out.spec);
   model::SetStack(all.stack.name, out.mutable_labels());
   out.set_dir(given["working_dir"].text());
   out.set_user(given["user"].text());

@@ -45,6 +45,9 @@ inline bool TakesAliases(const std::string& network) {
   return network != "host" && network != "bridge" && network != "none";
 }
 
+// mistakes.cpp: fails if keys contradict each other.
+Status CheckForMistakes(const Fields& root);
+
 // objects.cpp: the top-level keys besides `services`.
 // Adds all volumes, secrets and configs to the stack. Secrets and configs get no content yet.
 void DeclareObjects(Conversion& all);

@@ -62,7 +62,8 @@ Result<std::string> ContentOf(const Conversion& all, const std::string& path,
                               definition["environment"].text() + " is empty");
     }
   }
-  if (out.empty() && definition["driver"].text().empty()) {
+  if (out.empty() && definition["driver"].text().empty() && definition["file"].text().empty() &&
+      !definition["content"]) {
     return definition.Error(path + " has no content: add file, environment or content");
   }
   return out;
@@ -81,6 +82,11 @@ Status ReadContentsOf(Conversion& all, const std::string& kind,
     if (content.ok()) {
       file.data = *std::move(content);
       file.skipped = false;
+      // A secret or config cannot be empty, but the result of a template can.
+      if (file.data.empty() && file.driver.empty()) {
+        file.data = R"({{""}})";
+        file.templating = "golang";
+      }
     } else if (used) {
       return content.status();
     } else {

@@ -47,10 +47,9 @@ Status LinkNeeds(Conversion& all, Drafts& drafts) {
                       given["required"].text() != "false"};
       const auto needed = drafts.find(entry.key);
       if (needed == drafts.end()) {
-        return {Code::kInvalidArgument, need.place + ": service " + key + " depends on " +
-                                            entry.key +
-                                            ", which is not in the stack; define it, enable its "
-                                            "profile, or add required: false"};
+        return {Code::kInvalidArgument,
+                need.place + ": service " + key + " depends on " + entry.key +
+                    ", which is not in the stack; define it, or remove the dependency"};
       }
       if (need.condition == Condition::kCompleted) MakeJob(all, needed->second);
       service.out.needs[entry.key] = need;
@@ -131,6 +130,7 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   }
   const auto entries = Fields(project.root)["services"].entries();
   if (entries.empty()) return Status(Code::kInvalidArgument, "there are no services to deploy");
+  SWARM_RETURN_IF_ERROR(CheckForMistakes(Fields(project.root)));
   Conversion all{project, sources};
   Stack& stack = all.stack;
   stack.name = project.name;

@@ -17,7 +17,9 @@ namespace {
 bool WasDeletedFromFiles(const convert::Stack& stack, const pb::Service& orphan) {
   const model::Service service = model::Of(orphan);
   const auto file = service.Get(option::kDefinedIn);
-  if (!file || !stack.origins.files.contains(std::string(*file))) return false;
+  const bool is_of_these_files = file && stack.origins.files.contains(std::string(*file));
+  if (stack.origins.ignores_orphans || !(is_of_these_files || stack.origins.removes_orphans))
+    return false;
   // A service whose profile is off is still in the files, and so are its `pre_start` steps.
   return std::ranges::none_of(stack.origins.services | std::views::keys, [&](const auto& key) {
     const std::string name = convert::ServiceName(stack.name, key);

@@ -199,6 +199,10 @@ class Deployment {
   }
 
   Status AddLabels() {
+    for (auto& [key, service] : stack_.services) {
+      if (const Status bad = labels_.Settle(&service.spec); !bad.ok())
+        return bad.WithMessage(Escaped(service.place + ": " + bad.message()));
+    }
     KeepNearLabels(stored_, &stack_);
     LabelDefiningFiles(&stack_);
     AddLifecycleDefaults(&stack_);
@@ -219,8 +223,7 @@ class Deployment {
   Status ReviewPlan(const PlannedBuilds& builds) {
     plan_.errors.insert(plan_.errors.begin(), mounts_.errors.begin(), mounts_.errors.end());
     for (const std::string& warning : plan_.warnings) run_.Warn(warning);
-    LabelCheck labels(run_);
-    for (const ServiceStep& step : plan_.services) labels.Warn(step.where, step.spec);
+    for (const ServiceStep& step : plan_.services) labels_.Warn(step.where, step.spec);
     if (run_.flags.Bool("no-validate")) {
       for (const std::string& obstacle : plan_.obstacles) run_.Warn(obstacle);
     }
@@ -263,6 +266,7 @@ class Deployment {
   convert::Stack stack_;
   const bool wait_;
   bool is_left_to_leader_ = false;
+  LabelCheck labels_{run_};
   MountFacts facts_;
   MountReport mounts_;
   pb::ListServicesResponse stored_;  // the stack's services before this deployment

@@ -19,6 +19,7 @@
 #include "services/service_table.h"
 #include "stacks/cluster_state.h"
 #include "stacks/deploy.h"
+#include "stacks/former_name.h"
 #include "stacks/remove.h"
 #include "stacks/stack_table.h"
 #include "storage/volume_notices.h"
@@ -102,7 +103,8 @@ Status Deploy(Invocation& run) {
   if (run.arguments.size() > 1) return run.Misused("deploy takes one stack");
   compose::Project project;
   SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ReadStack(run, "", &project));
-  if (project.name_from_folder) {
+  SWARM_RETURN_IF_ERROR(CheckFormerName(run, project.naming, &stack));
+  if (run.arguments.empty() && project.naming.is_from_folder()) {
     run.err += Escaped("The stack is named " + stack.name + ", after its folder") + "\n";
   }
   return DeployStack(run, std::move(stack));
@@ -145,15 +147,11 @@ Status ShowLogsOfStack(Invocation& run) {
 }
 
 // Returns why the stack named after the folder may not be the stack that the user means, or "".
-// Compose's `down` removes only the services that the files define, and prefers
-// COMPOSE_PROJECT_NAME.
+// Compose's `down` removes only the services that the files define.
 Result<std::string> DoubtAboutStack(Invocation& run, const std::string& name,
                                     const Result<compose::Project>& project) {
   SWARM_ASSIGN_OR_RETURN(const auto found, ServicesOf(run.client, name));
   if (!project.ok()) return "the files cannot be read: " + project.status().message();
-  if (const std::string other = project->lookup("COMPOSE_PROJECT_NAME").value_or(name);
-      other != name)
-    return "COMPOSE_PROJECT_NAME names another stack, " + other;
   const std::set<std::string> defined = convert::ServiceNames(*project);
   std::vector<std::string> others;
   for (const pb::Service& service : found.services()) {

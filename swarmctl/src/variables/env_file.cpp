@@ -1,10 +1,13 @@
 #include "variables/env_file.h"
 
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <charconv>
 #include <optional>
 #include <utility>
 
+#include "base/text_file.h"
 #include "cli/errors.h"
 #include "config/text.h"
 #include "gotext/runes.h"
@@ -15,6 +18,7 @@ namespace {
 
 // White space within a line. It includes the no-break space, which comes with text from web pages.
 constexpr std::string_view kBlanks[] = {" ", "\t", "\v", "\f", "\u00a0"};
+constexpr std::string_view kByteOrderMark = "\ufeff";
 
 std::string_view TrimStart(std::string_view text) {
   for (std::size_t before = 0; before != text.size();) {
@@ -77,6 +81,8 @@ class EnvFileParser {
 
   Status Parse(EnvFormat format) {
     while (!rest_.empty()) {
+      // Files that were joined with `cat` have a byte-order mark at each seam.
+      if (rest_.starts_with(kByteOrderMark)) rest_.remove_prefix(kByteOrderMark.size());
       rest_ = TrimStart(rest_);
       statement_ = rest_;
       if (rest_.starts_with('\n')) {
@@ -101,7 +107,22 @@ class EnvFileParser {
     return taken;
   }
 
+  // Comments may have any encoding, so only names and values are checked.
+  static Status CheckEncoding(std::string_view text) {
+    if (gotext::IsUtf8(text)) return Status::Ok();
+    return Bad(
+        "this line is not UTF-8; the file seems to be saved as \"ANSI\" or Latin-1: save it as "
+        "UTF-8");
+  }
+
+  Status Assign(const std::string& name, std::string value) {
+    SWARM_RETURN_IF_ERROR(CheckEncoding(value));
+    (*variables_)[name] = std::move(value);
+    return Status::Ok();
+  }
+
   static Status CheckName(std::string_view name, std::string_view forbidden) {
+    SWARM_RETURN_IF_ERROR(CheckEncoding(name));
     if (name.empty()) return Bad("the name before the value is missing; write NAME=value");
     if (name.find_first_of(forbidden) == name.npos) return Status::Ok();
     return Bad("\"" + Shortened(OneLine(std::string(name)), 40) +
@@ -118,8 +139,7 @@ class EnvFileParser {
     const std::string name(Take("=\n"));
     SWARM_RETURN_IF_ERROR(CheckName(name, " \t"));
     if (!rest_.starts_with('=')) return Inherit(name);
-    (*variables_)[name] = Take("\n").substr(1);
-    return Status::Ok();
+    return Assign(name, std::string(Take("\n").substr(1)));
   }
 
   // A colon ends the name in "NAME: value", but is a part of it in "Logging:Level=debug".
@@ -144,8 +164,7 @@ class EnvFileParser {
     rest_.remove_prefix(1);
     auto value = TakeValue();
     if (!value.ok()) return Bad(name + ": " + value.status().message());
-    (*variables_)[name] = *std::move(value);
-    return Status::Ok();
+    return Assign(name, *std::move(value));
   }
 
   Result<std::string> TakeValue() {
@@ -210,7 +229,10 @@ class EnvFileParser {
 
 Status ReadEnvFile(std::string_view bytes, const std::string& file, EnvFormat format,
                    const Lookup& outside, Expansion* expansion, Variables* variables) {
-  SWARM_ASSIGN_OR_RETURN(const std::string text, config::DecodeText(bytes, file));
+  const std::string text =
+      absl::StrReplaceAll(base::TextOfFile(bytes), {{"\r\n", "\n"}, {"\r", "\n"}});
+  // DecodeText explains what is wrong with a file that is not text.
+  if (text.contains('\0')) return config::DecodeText(bytes, file).status();
   EnvFileParser parser(text, outside, expansion, variables);
   const Status status = parser.Parse(format);
   if (status.ok()) return Status::Ok();

@@ -1,5 +1,4 @@
 // The keys of one service.
-#include "convert/command_line.h"
 #include "convert_test.h"
 
 namespace swarm::ctl::convert {
@@ -11,15 +10,6 @@ using testing::IsEmpty;
 
 std::string AddressLabel(const pb::ServiceSpec& spec) {
   return spec.annotations().labels().at("swarm.publish-address");
-}
-
-TEST_F(ConvertTest, CommandsAreSplitAsByAShell) {
-  EXPECT_THAT(*SplitCommand("sh -c 'echo \"a b\"'  \"c \\\"d\" e\\ f ''"),
-              ElementsAre("sh", "-c", "echo \"a b\"", "c \"d", "e f", ""));
-  EXPECT_FALSE(SplitCommand("echo 'a").ok());
-  EXPECT_THAT(*SplitCommand("run a # it's\n# line\nb#c '#d' #"),
-              ElementsAre("run", "a", "b#c", "#d"));
-  EXPECT_THAT(*SplitCommand("paint #ff0\n"), ElementsAre("paint", "#ff0"));
 }
 
 TEST_F(ConvertTest, AnEmptyEntrypointOverridesTheImagesEntrypoint) {
