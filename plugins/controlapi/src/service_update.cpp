@@ -16,6 +16,7 @@
 #include "service/version.h"
 #include "service_checks.h"
 #include "service_methods.h"
+#include "service_networks.h"
 #include "service_spec.h"
 
 namespace swarm::controlapi {
@@ -153,6 +154,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   const char* operation = request.rollback() == Request::PREVIOUS ? "rollback" : "update";
   SWARM_RETURN_IF_ERROR(review.Check(operation, service->spec(), &stored->spec(), tx));
   backend.gatekeepers().AddWarnings(stored->spec(), service->spec(), tx, review);
+  SWARM_RETURN_IF_ERROR(AttachToNetworks(service->spec(), stored.get(), tx));
   return Update(tx, std::move(service));
 }
 

@@ -15,6 +15,7 @@
 #include "service/defaults.h"
 #include "service_checks.h"
 #include "service_methods.h"
+#include "service_networks.h"
 #include "service_spec.h"
 #include "swarm/store_errors.h"
 #include "swarmd/v1/labels.calls.h"
@@ -53,6 +54,7 @@ Result<ServicePtr> CreateNew(const Backend& backend, const pb::ServiceSpec& spec
   SWARM_RETURN_IF_ERROR(review.Check("create", spec, nullptr, tx));
   backend.gatekeepers().AddWarnings({}, spec, tx, review);
   SWARM_RETURN_IF_ERROR(CheckReferencesExist(spec, tx));
+  SWARM_RETURN_IF_ERROR(AttachToNetworks(spec, nullptr, tx));
   auto created = Create(tx, std::move(service));
   if (!store_errors::Is(created.status(), store_errors::kNameConflict)) return created;
   return Status(Code::kAlreadyExists, created.status().message() + ": service " +
