@@ -1,13 +1,13 @@
 #include "service_spec.h"
 
 #include <cmath>
-#include <set>
 #include <string>
 #include <utility>
 
 #include "durations.h"
 #include "errors.h"
 #include "model/option_check.h"
+#include "privileges/publish_addresses.h"
 #include "service/validation.h"
 
 namespace swarm::controlapi {
@@ -59,19 +59,17 @@ Status CheckUpdate(const pb::ServiceSpec& spec) {
   return CheckUpdateConfig(spec.update());
 }
 
-Status CheckEndpoint(const pb::EndpointSpec& endpoint) {
-  std::set<std::pair<std::uint32_t, int>> published;
+Status CheckEndpoint(const pb::ServiceSpec& spec) {
+  const pb::EndpointSpec& endpoint = spec.endpoint();
   for (const pb::PortConfig& port : endpoint.ports()) {
     if (endpoint.mode() == pb::EndpointSpec::DNSRR &&
         port.publish_mode() == pb::PortConfig::INGRESS) {
       return Invalid(
           "EndpointSpec: port published with ingress mode can't be used with dnsrr mode");
     }
-    if (port.published_port() != 0 &&
-        !published.emplace(port.published_port(), port.protocol()).second) {
-      return Invalid("EndpointSpec: duplicate published ports provided");
-    }
   }
+  if (privileges::HasDuplicatePort(spec))
+    return Invalid("EndpointSpec: duplicate published ports provided");
   return Status::Ok();
 }
 
@@ -98,7 +96,7 @@ Status CheckServiceSpec(const pb::ServiceSpec& spec, const pb::ServiceSpec* stor
   SWARM_RETURN_IF_ERROR(CheckTaskSpec(spec.task(), stored ? &stored->task() : nullptr));
   SWARM_RETURN_IF_ERROR(CheckMode(spec));
   SWARM_RETURN_IF_ERROR(CheckUpdate(spec));
-  SWARM_RETURN_IF_ERROR(CheckEndpoint(spec.endpoint()));
+  SWARM_RETURN_IF_ERROR(CheckEndpoint(spec));
   return CheckOptions(spec, stored);
 }
 

@@ -97,6 +97,11 @@ struct PublishedService {
   // Whether the port serves a domain. Only programs of this host reach such a port, at the
   // addresses of mesh::kMeshSubnet.
   bool internal = false;
+  // The switch tells ports apart only by their numbers. If the published number leads elsewhere at
+  // another address, the host translates it to this number. Otherwise it is 0.
+  std::uint16_t renumbered = 0;
+
+  std::uint16_t NumberInSwitch() const { return renumbered != 0 ? renumbered : published; }
 
   friend bool operator==(const PublishedService&, const PublishedService&) = default;
 };

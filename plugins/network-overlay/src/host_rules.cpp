@@ -36,6 +36,9 @@ constexpr std::string_view kHostTable = R"(
   set at_address {
     type ipv4_addr . inet_proto . inet_service
   }
+  map renumbered {
+    type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service
+  }
   chain arriving {
     type filter hook prerouting priority mangle
     iifname != { "lo", $uplink } ip daddr { $host_end, $switch_end } drop
@@ -53,6 +56,7 @@ constexpr std::string_view kHostTable = R"(
   chain to_switch {
     ip saddr $stays_here return
     meta l4proto tcp ct timeout set "closed"
+    meta l4proto { tcp, udp, sctp } dnat ip to ip daddr . meta l4proto . th dport map @renumbered
     dnat to $switch_end
   }
   chain choose {
@@ -100,7 +104,13 @@ void AddPort(const Uplink& uplink, const PublishedService& service, Elements& el
     return;
   for (const std::string& text : texts) {
     const auto address = ValidAddress(text, uplink.ipv6);
-    if (address) elements.Add("at_address", *address + " . " + port);
+    if (!address) continue;
+    elements.Add("at_address", *address + " . " + port);
+    const auto switch_end = ValidAddress(uplink.switch_end, uplink.ipv6);
+    if (service.renumbered != 0 && switch_end) {
+      elements.Add("renumbered", *address + " . " + port,
+                   *switch_end + " . " + std::to_string(service.renumbered));
+    }
   }
 }
 
@@ -110,7 +120,7 @@ std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>&
   Elements elements;
   std::set<std::pair<Protocol, std::uint16_t>> seen;
   for (const PublishedService& service : services) {
-    if (seen.emplace(service.protocol, service.published).second)
+    if (seen.emplace(service.protocol, service.NumberInSwitch()).second)
       AddPort(uplink, service, elements);
   }
   // The kernel does not forward packets from these addresses. Ipv6Relay serves them.

@@ -1,10 +1,12 @@
 #include "published_ports.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <tuple>
 #include <utility>
 
+#include "base/strings.h"
 #include "rules_text.h"
 #include "services.h"
 #include "stale_flows.h"
@@ -38,6 +40,38 @@ bool SameExceptNodes(const Uplink& a, const Uplink& b) {
                                                  b.ingress_subnet, b.ingress_address);
 }
 
+using Number = std::pair<Protocol, std::uint16_t>;
+
+// Sets PublishedService::renumbered where a number is published again at other addresses. Returns
+// all addresses of each such number.
+std::map<Number, std::string> Renumber(std::vector<PublishedService>& services) {
+  std::map<Number, std::string> known;
+  std::vector<PublishedService*> repeated;
+  for (PublishedService& service : services) {
+    const auto [first, is_new] =
+        known.try_emplace({service.protocol, service.published}, service.address);
+    if (is_new || first->second.empty() || service.address.empty()) continue;
+    const std::vector<std::string> taken = base::Split(first->second, ',');
+    if (std::ranges::find_first_of(taken, base::Split(service.address, ',')) != taken.end())
+      continue;
+    first->second += "," + service.address;
+    repeated.push_back(&service);
+  }
+  std::map<Number, std::string> out;
+  std::uint16_t next = UINT16_MAX;
+  for (PublishedService* service : repeated) {
+    while (next > 1 && known.contains({service->protocol, next})) --next;
+    service->renumbered = next--;
+    const Number number(service->protocol, service->published);
+    out[number] = known.at(number);
+  }
+  return out;
+}
+
+bool HasRenumbered(const std::vector<PublishedService>& services) {
+  return std::ranges::any_of(services, [](const auto& one) { return one.renumbered != 0; });
+}
+
 }  // namespace
 
 Result<std::uint16_t> PublishedPorts::Take(const std::string& uplink, Protocol protocol,
@@ -51,13 +85,15 @@ Result<std::uint16_t> PublishedPorts::Take(const std::string& uplink, Protocol p
 void PublishedPorts::TakeAll(const std::string& uplink, std::vector<PublishedService>& services) {
   std::set<std::pair<Protocol, std::uint16_t>> wanted;
   std::set<std::pair<Protocol, std::uint16_t>> refused;
+  const std::map<Number, std::string> shared = Renumber(services);
   std::erase_if(services, [&](const PublishedService& service) {
     // A mesh port for a domain is not reserved: other programs may use its number at other
     // addresses.
     if (service.internal) return false;
     const std::pair port(service.protocol, service.published);
     wanted.insert(port);
-    const auto taken = Take(uplink, service.protocol, service.published, service.address);
+    const auto taken = Take(uplink, service.protocol, service.published,
+                            shared.contains(port) ? shared.at(port) : service.address);
     if (taken.ok()) return false;
     if (refused.empty()) first_refusal_ = taken.status();
     refused.insert(port);
@@ -121,7 +157,10 @@ bool PublishedPorts::NeedsRepair(Switch& in) {
 
 Status PublishedPorts::Apply(Switch& to, std::optional<Known>& known, Known wanted) {
   const auto before = std::exchange(known, std::nullopt);
-  const bool changeable = before && SameExceptNodes(before->uplink, wanted.uplink);
+  // Ports with the same number share an element, so they cannot be changed one by one.
+  const bool changeable = before && SameExceptNodes(before->uplink, wanted.uplink) &&
+                          (before->services == wanted.services ||
+                           (!HasRenumbered(before->services) && !HasRenumbered(wanted.services)));
   // An incremental change fails if another program has modified the rules.
   const bool changed = changeable && Change(to, *before, wanted).ok();
   if (!changed) SWARM_RETURN_IF_ERROR(SetAll(to, wanted));

@@ -45,7 +45,7 @@ class PublishedPorts {
     std::vector<PublishedService> services;
     std::uint64_t table = 0;  // handle of the table on the host
   };
-  // Removes from `services` the ports that another program uses.
+  // Removes from `services` the ports that another program uses, and renumbers repeated ports.
   void TakeAll(const std::string& uplink, std::vector<PublishedService>& services);
   Status Apply(Switch& to, std::optional<Known>& known, Known wanted);
   static Status SetAll(Switch& to, const Known& wanted);

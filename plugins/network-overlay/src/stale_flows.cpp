@@ -22,6 +22,7 @@ Status ForgetStaleFlows(const Uplink& uplink, const std::vector<PublishedService
     for (const std::string& text : base::Split(service.address, ',')) {
       if (const auto address = base::IpAddress::Parse(text)) addresses.insert(*address);
     }
+    if (service.renumbered != 0) ports[service.published].merge(addresses);
     ports.emplace(service.published, std::move(addresses));
   }
   SWARM_ASSIGN_OR_RETURN(const auto host, links::NetworkNamespace::Current());

@@ -127,7 +127,7 @@ constexpr std::string_view kDomainPorts = R"(
 // Adds the addresses of a service's tasks, with their target ports.
 void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& elements) {
   if (service.published == 0) return;
-  const std::string published = std::to_string(service.published);
+  const std::string published = std::to_string(service.NumberInSwitch());
   const std::string port = std::string(ProtocolName(service.protocol)) + " . " + published;
   const bool on_ingress = !service.on_this_node_only && OnIngress(uplink);
   const bool for_domain = service.internal && on_ingress && !uplink.ipv6;
@@ -179,7 +179,7 @@ std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService
   AddNodes(uplink, elements);
   std::set<std::pair<Protocol, std::uint16_t>> seen;
   for (const PublishedService& service : services) {
-    if (seen.emplace(service.protocol, service.published).second)
+    if (seen.emplace(service.protocol, service.NumberInSwitch()).second)
       AddTasks(uplink, service, elements);
   }
   const std::string choosing = ChoosingChains("ip daddr $switch_end", "meta l4proto . th dport");

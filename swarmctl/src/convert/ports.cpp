@@ -39,19 +39,39 @@ Result<AddressedPort> ToPort(const Fields& given) {
   return out;
 }
 
-// A service can list each published port only once, so the addresses of one port are merged.
-Status MergePort(const Fields& given, const AddressedPort& added, AddressedPort* known) {
-  if (known->port.target_port() != added.port.target_port()) {
-    return given.Error("port " + std::to_string(added.port.published_port()) +
-                       " is mapped to both " + std::to_string(known->port.target_port()) + " and " +
-                       std::to_string(added.port.target_port()) +
-                       "; publish one of them on another port");
+// Fails if the two ports have the same number, and one address would lead to both targets.
+Status CheckAddressesDiffer(const Fields& given, const AddressedPort& added,
+                            const AddressedPort& known) {
+  if (!added.addresses.empty() && !known.addresses.empty() &&
+      !std::ranges::contains(known.addresses, added.addresses[0]))
+    return Status::Ok();
+  return given.Error("port " + std::to_string(added.port.published_port()) + " is mapped to both " +
+                     std::to_string(known.port.target_port()) + " and " +
+                     std::to_string(added.port.target_port()) +
+                     "; publish one of them on another port");
+}
+
+// `same_number` has the positions in `all` of the ports with the published number of `added`. A
+// service lists each pair of a number and a target once, so the addresses of a pair are merged.
+Status MergePort(const Fields& given, const AddressedPort& added,
+                 std::vector<std::size_t>* same_number, std::vector<AddressedPort>* all) {
+  AddressedPort* twin = nullptr;
+  for (const std::size_t position : *same_number) {
+    AddressedPort& known = (*all)[position];
+    if (known.port.target_port() == added.port.target_port()) {
+      twin = &known;
+    } else {
+      SWARM_RETURN_IF_ERROR(CheckAddressesDiffer(given, added, known));
+    }
   }
-  if (added.addresses.empty()) {
-    *known = added;
-  } else if (!known->addresses.empty() &&
-             std::ranges::count(known->addresses, added.addresses[0]) == 0) {
-    known->addresses.push_back(added.addresses[0]);
+  if (twin == nullptr) {
+    same_number->push_back(all->size());
+    all->push_back(added);
+  } else if (added.addresses.empty()) {
+    *twin = added;
+  } else if (!twin->addresses.empty() &&
+             !std::ranges::contains(twin->addresses, added.addresses[0])) {
+    twin->addresses.push_back(added.addresses[0]);
   }
   return Status::Ok();
 }
@@ -61,7 +81,7 @@ Status MergePort(const Fields& given, const AddressedPort& added, AddressedPort*
 Result<std::vector<AddressedPort>> ToPorts(const Fields& list, std::size_t earlier) {
   std::vector<AddressedPort> out;
   // Keyed by published port, target port (only if the cluster chooses the port) and protocol.
-  std::map<std::tuple<std::uint32_t, std::uint32_t, int>, std::size_t> positions;
+  std::map<std::tuple<std::uint32_t, std::uint32_t, int>, std::vector<std::size_t>> positions;
   std::size_t count = earlier;
   for (const config::Node& item : list.items()) {
     const Fields given(item);
@@ -76,13 +96,9 @@ Result<std::vector<AddressedPort>> ToPorts(const Fields& list, std::size_t earli
     // As with Docker's client, all ports of a range lead to the one target.
     for (std::uint32_t number = first; number <= last && count <= kMaxPorts; ++number) {
       one.port.set_published_port(number);
-      const auto [position, is_new] = positions.try_emplace(
-          {number, number == 0 ? one.port.target_port() : 0, one.port.protocol()}, out.size());
-      if (is_new) {
-        out.push_back(one);
-      } else {
-        SWARM_RETURN_IF_ERROR(MergePort(given, one, &out[position->second]));
-      }
+      auto& same_number =
+          positions[{number, number == 0 ? one.port.target_port() : 0, one.port.protocol()}];
+      SWARM_RETURN_IF_ERROR(MergePort(given, one, &same_number, &out));
     }
   }
   if (count > kMaxPorts) {

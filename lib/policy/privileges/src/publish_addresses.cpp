@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -24,6 +26,7 @@ struct Binding {
   bool by_target = false;
   pb::PortConfig::Protocol protocol = pb::PortConfig::TCP;
   std::string address;
+  std::uint32_t target = 0;  // set if the published number alone is ambiguous
   std::uint32_t first = 0;
   std::uint32_t last = 0;
   friend auto operator<=>(const Binding&, const Binding&) = default;
@@ -32,12 +35,13 @@ struct Binding {
 Binding BindingOf(const pb::PortConfig& port, std::string address) {
   const bool by_target = port.published_port() == 0;
   const std::uint32_t number = by_target ? port.target_port() : port.published_port();
-  return {by_target, port.protocol(), std::move(address), number, number};
+  return {by_target, port.protocol(), std::move(address), 0, number, number};
 }
 
 std::string BindingText(const Binding& binding) {
   std::string out = (binding.by_target ? ":" : "") + std::to_string(binding.first);
   if (binding.last != binding.first) out += "-" + std::to_string(binding.last);
+  if (binding.target != 0) out += ":" + std::to_string(binding.target);
   if (binding.protocol != pb::PortConfig::TCP) {
     out += "/" + base::ToLower(pb::PortConfig::Protocol_Name(binding.protocol));
   }
@@ -68,6 +72,8 @@ std::optional<Binding> ParseBinding(std::string_view text) {
   if (!address || !TakePort(&text, &out.first)) return std::nullopt;
   out.last = out.first;
   if (TakeCharacter('-', &text) && !TakePort(&text, &out.last)) return std::nullopt;
+  if (!out.by_target && TakeCharacter(':', &text) && !TakePort(&text, &out.target))
+    return std::nullopt;
   const bool ends = TakeCharacter('/', &text)
                         ? pb::PortConfig::Protocol_Parse(base::ToUpper(text), &out.protocol)
                         : text.empty();
@@ -105,7 +111,8 @@ Result<std::vector<std::string>> AddressesIn(const std::vector<Binding>& binding
   std::vector<std::string> out;
   for (const Binding& binding : bindings) {
     if (binding.by_target != own.by_target || binding.protocol != own.protocol ||
-        own.first < binding.first || own.first > binding.last) {
+        own.first < binding.first || own.first > binding.last ||
+        (binding.target != 0 && binding.target != port.target_port())) {
       continue;
     }
     if (binding.address.empty()) return std::vector<std::string>();
@@ -141,6 +148,22 @@ Result<std::vector<AddressedPort>> ResolveAddresses(std::string_view value,
   return out;
 }
 
+bool HasDuplicatePort(const ::docker::swarmkit::v1::ServiceSpec& spec) {
+  const PortConfigs& ports = spec.endpoint().ports();
+  auto addressed = ResolveAddresses(model::Of(spec).Value(option::kPublishAddress), ports);
+  if (!addressed.ok()) addressed = ResolveAddresses("", ports);
+  std::map<std::pair<std::uint32_t, int>, std::set<std::string>> taken;  // "" is all addresses
+  for (auto& [port, addresses] : *addressed) {
+    if (port.published_port() == 0) continue;
+    std::set<std::string>& known = taken[{port.published_port(), port.protocol()}];
+    if (addresses.empty() || port.publish_mode() != pb::PortConfig::HOST) addresses = {""};
+    for (const std::string& address : addresses) {
+      if (!known.insert(address).second || (known.size() > 1 && known.contains(""))) return true;
+    }
+  }
+  return false;
+}
+
 bool ServesAtLoopback(const ::docker::swarmkit::v1::ServiceSpec& spec) {
   if (spec.replicated().replicas() != 1) return false;
   const std::string_view addresses = model::Of(spec).Value(option::kPublishAddress);
@@ -157,19 +180,25 @@ std::string FormatAddresses(const std::vector<AddressedPort>& ports) {
       std::ranges::all_of(ports, [&](const auto& port) { return port.addresses == common; })) {
     return common.empty() ? "" : common.front();
   }
+  std::map<Binding, int> uses;
+  for (const AddressedPort& one : ports) ++uses[BindingOf(one.port, "")];
   std::vector<Binding> single;
   for (const auto& [port, addresses] : ports) {
     if (port.publish_mode() != pb::PortConfig::HOST) continue;
     if (addresses.empty()) single.push_back(BindingOf(port, "0.0.0.0"));
-    for (const std::string& address : addresses) single.push_back(BindingOf(port, address));
+    for (const std::string& address : addresses) {
+      single.push_back(BindingOf(port, address));
+      if (port.published_port() != 0 && uses[BindingOf(port, "")] > 1)
+        single.back().target = port.target_port();
+    }
   }
   std::ranges::sort(single);
   std::vector<std::string> items;
   for (auto next = single.begin(); next != single.end();) {
     Binding range = *next++;
     for (; next != single.end() && next->first <= range.last + 1 &&
-           std::tie(next->by_target, next->protocol, next->address) ==
-               std::tie(range.by_target, range.protocol, range.address);
+           std::tie(next->by_target, next->protocol, next->address, next->target) ==
+               std::tie(range.by_target, range.protocol, range.address, range.target);
          ++next) {
       range.last = next->last;
     }

@@ -4,7 +4,8 @@
 //   8080=127.0.0.1,8080=10.0.0.1,9000-9100/udp=::1,:80=127.0.0.1,443=0.0.0.0
 //
 // A port is named by its published number, or by a colon and its target if the node chooses the
-// number. In a list, 0.0.0.0 means all addresses. Releases that know only the first form refuse the
+// number. If one number leads to several targets, each item has both, as in 8080:81=127.0.0.2.
+// In a list, 0.0.0.0 means all addresses. Releases that know only the first form refuse the
 // second, so they never open such a port on all addresses.
 #pragma once
 
@@ -28,6 +29,9 @@ struct AddressedPort {
 // leaves out a port in mode host.
 Result<std::vector<AddressedPort>> ResolveAddresses(std::string_view value,
                                                     const PortConfigs& ports);
+
+// Whether the service publishes a number twice at the same address.
+bool HasDuplicatePort(const ::docker::swarmkit::v1::ServiceSpec& spec);
 
 // Whether the service has one replica, with a port at an address such as 127.0.0.1.
 bool ServesAtLoopback(const ::docker::swarmkit::v1::ServiceSpec& spec);
