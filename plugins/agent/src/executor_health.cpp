@@ -40,6 +40,7 @@ void ExecutorHealth::OnAnswer(const std::string& executor,
   if (answer.ok()) {
     reason = conditions::ValueOf(*answer, conditions::NodeFact::kOwnOutage);
     state.allowed = conditions::ValueOf(*answer, conditions::NodeFact::kOwnAllowance);
+    state.offers = conditions::ValueOf(*answer, conditions::NodeFact::kOwnOffers);
   }
   // Keep the first reason, because each change of the node's description makes the agent open a new
   // session with its manager.
@@ -65,7 +66,9 @@ void ExecutorHealth::Describe(pb::NodeDescription* description) const {
   conditions::Clear(conditions::FaultKind::kOutage, description);
   conditions::Clear(conditions::NodeFact::kOwnOutage, description);
   conditions::Clear(conditions::NodeFact::kOwnAllowance, description);
+  conditions::Clear(conditions::NodeFact::kOwnOffers, description);
   for (const auto& [executor, state] : states_) {
+    conditions::SetOffers(executor, state.offers, description);
     conditions::SetAllowance(executor, state.allowed, description);
     conditions::Set({conditions::FaultKind::kOutage, executor}, state.reason, description);
   }

@@ -37,8 +37,9 @@ class ExecutorHealth {
     bool answered = false;  // has answered at least once
     std::optional<SteadyTime> failing_since;
     std::string reason;  // why the executor is unavailable; empty if it is available
-    // The executor's conditions::NodeFact::kOwnAllowance.
+    // The executor's conditions::NodeFact::kOwnAllowance and kOwnOffers.
     std::string allowed;
+    std::string offers;
   };
 
   const Logger log_;

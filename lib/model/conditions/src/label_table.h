@@ -23,6 +23,7 @@ enum class Label : std::uint8_t {
   kShuttingDown,
   kAllowanceOf,
   kFurtherAllowance,
+  kOffersOf,
   kExpects,
   kStrictWriter,
   kSlotVolumes,
@@ -56,6 +57,7 @@ inline constexpr auto kLabelRows = [] {
       "`none`.";
   constexpr std::string_view kUnavailable =
       "why an executor [is unavailable](orchestration.md#when-an-executor-is-unavailable)";
+  constexpr std::string_view kOffers = "an executor's runtimes and optional abilities";
   constexpr std::string_view kProgram = "the node's executors, plugins and version";
   constexpr std::string_view kSupports = "The node supports local volumes, or `swarmctl run`.";
   constexpr std::string_view kReplaces = "the task that this task replaces";
@@ -78,6 +80,8 @@ inline constexpr auto kLabelRows = [] {
       {NodeFact::kOwnAllowance, {"swarm.allow.by", kEngine, kAllowedBy}},
       {Label::kAllowanceOf, {"swarm.allow.by.", kEngine, kAllowedBy}},
       {Label::kFurtherAllowance, {"swarm.allow.", kEngine, "reserved for further privileges"}},
+      {NodeFact::kOwnOffers, {"swarm.offers", kEngine, kOffers}},
+      {Label::kOffersOf, {"swarm.offers.", kEngine, kOffers}},
       {Ability::kServesVolumes, {"swarm.local-volumes", kEngine, kSupports}},
       {Ability::kRunsOneOffJobs, {"swarm.runs", kEngine, kSupports}},
       {NodeFact::kOwnOutage, {"swarm.unavailable", kEngine, kUnavailable}},

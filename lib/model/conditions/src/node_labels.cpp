@@ -63,12 +63,30 @@ bool ListsExecutor(const pb::NodeDescription& node, std::string_view executor) {
                              [executor](auto name) { return std::string_view(name) == executor; });
 }
 
-std::optional<std::vector<std::string>> AllowanceOf(const pb::NodeDescription& node,
-                                                    std::string_view executor) {
+namespace {
+
+std::optional<std::vector<std::string>> ListOfExecutor(const pb::NodeDescription& node, Label label,
+                                                       std::string_view executor) {
   if (executor.empty()) executor = DefaultExecutorOf(node);
-  const auto list = node.engine().labels().find(LabelKey(Label::kAllowanceOf, executor));
+  const auto list = node.engine().labels().find(LabelKey(label, executor));
   if (list == node.engine().labels().end()) return std::nullopt;
   return std::views::split(list->second, ',') | std::ranges::to<std::vector<std::string>>();
+}
+
+}  // namespace
+
+std::optional<std::vector<std::string>> OffersOf(const pb::NodeDescription& node,
+                                                 std::string_view executor) {
+  return ListOfExecutor(node, Label::kOffersOf, executor);
+}
+
+void SetOffers(std::string_view executor, std::string_view offers, pb::NodeDescription* node) {
+  PutLabel(LabelKey(Label::kOffersOf, executor), offers, &EngineLabels(node));
+}
+
+std::optional<std::vector<std::string>> AllowanceOf(const pb::NodeDescription& node,
+                                                    std::string_view executor) {
+  return ListOfExecutor(node, Label::kAllowanceOf, executor);
 }
 
 void SetAllowance(std::string_view executor, std::string_view allowance,

@@ -58,6 +58,7 @@ TEST(NodeReportTest, EachFactHasItsReleasedLabel) {
                                   {kFeatures, "swarm.features"},
                                   {kOwnOutage, "swarm.unavailable"},
                                   {kOwnAllowance, "swarm.allow.by"},
+                                  {kOwnOffers, "swarm.offers"},
                                   {kGivenUp, "swarm.network.given-up"},
                                   {kPathFaults, "swarm.network.faults"},
                                   {kMembers, "swarm.network.members"},

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <initializer_list>
 #include <optional>
 #include <ranges>
 
@@ -23,6 +22,15 @@ constexpr std::size_t kLongestName = 100;
 
 std::string ShownName(std::string_view name) {
   return name.size() <= kLongestName ? std::string(name) : "with a very long name";
+}
+
+// A node that reports no patterns decides for itself.
+bool CoversAll(const std::optional<std::vector<std::string>>& patterns,
+               const std::vector<std::string>& wanted) {
+  return !patterns || std::ranges::all_of(wanted, [&patterns](const std::string& one) {
+    return std::ranges::any_of(
+        *patterns, [&one](const std::string& pattern) { return privileges::Fits(pattern, one); });
+  });
 }
 
 std::string AdviceForFeatures(const std::vector<model::Feature>& features,
@@ -75,18 +83,13 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
                   (!privileged.empty() && privileged != "false") ||
                   !label(option::kDevices).empty() || !label(option::kGpus).empty() ||
                   !label(option::kPublishAddress).empty() || !label(option::kDockerSocket).empty();
-  if (needs_swarmd_) {
-    pb::ServiceSpec asking;
-    for (const option::Declaration* one : std::initializer_list<const option::Declaration*>{
-             &option::kPrivileged, &option::kDevices, &option::kGpus}) {
-      if (!label(*one).empty())
-        one->Set(asking.mutable_annotations()->mutable_labels(), label(*one));
-    }
-    // If a label cannot be read, the node rejects the task and says why.
-    if (const auto labelled = privileges::ReadLabels(asking); labelled.ok()) {
-      for (const privileges::Asked& asked : privileges::AskedOfNode(*labelled))
-        permissions_.push_back(asked.ToString());
-    }
+  // If a label cannot be read, the node rejects the task and says why.
+  if (const auto labelled =
+          needs_swarmd_ ? privileges::ReadLabels(workload) : privileges::Labelled();
+      labelled.ok()) {
+    for (const privileges::Asked& asked : privileges::AskedOfNode(*labelled))
+      permissions_.push_back(asked.ToString());
+    offers_ = labelled->keys.NeededOffers();
   }
   has_command_ = !container.command().empty() || !container.args().empty();
   needs_images_ = spec.has_container() && name_.empty();
@@ -119,15 +122,12 @@ ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
                        ? name_.empty() || conditions::ListsExecutor(node.description(), name_)
                        : !needs_swarmd_ && (name_ == "docker" || name_ == engine.engine_version());
   if (!has) return Lack::kExecutor;
+  if (!offers_.empty() && !CoversAll(conditions::OffersOf(node.description(), name_), offers_))
+    return Lack::kExecutor;
   if (!needs_permission() || !lists) return Lack::kNone;
-  const auto patterns = conditions::AllowanceOf(node.description(), name_);
-  const auto is_allowed = [&patterns](const std::string& permission) {
-    return std::ranges::any_of(*patterns, [&permission](const std::string& pattern) {
-      return privileges::Fits(pattern, permission);
-    });
-  };
-  return !patterns || std::ranges::all_of(permissions_, is_allowed) ? Lack::kNone
-                                                                    : Lack::kPermission;
+  return CoversAll(conditions::AllowanceOf(node.description(), name_), permissions_)
+             ? Lack::kNone
+             : Lack::kPermission;
 }
 
 std::string ExecutorNeed::Advice(Lack lack) const {
@@ -146,7 +146,11 @@ std::string ExecutorNeed::Advice(Lack lack) const {
            "the label swarm.executor=process, or the name of the node's external executor. In a "
            "stack, put the label into the Compose file)";
   }
-  if (!features_.empty()) return AdviceForFeatures(features_, name_);
+  if (!features_.empty()) {
+    std::string advice = AdviceForFeatures(features_, name_);
+    for (const std::string& offer : offers_) advice += ". " + privileges::HowToOffer(offer);
+    return advice;
+  }
   if (no_network_ || has_domain_) {
     return "a node that runs swarmd" + (name_.empty() ? "" : " with executor " + ShownName(name_)) +
            (no_network_ ? " (Docker Engines would ignore swarm.network-mode=none)"

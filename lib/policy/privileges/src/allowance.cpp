@@ -12,14 +12,21 @@ std::vector<Asked> AskedOfNode(const Labelled& labelled) {
   std::vector<Asked> asked;
   if (labelled.privileged || labelled.privileged_hooks) asked.push_back({Kind::kPrivileged, ""});
   for (const auto& device : labelled.devices) asked.push_back({Kind::kDevice, device.on_host});
-  if (labelled.gpus) asked.push_back({Kind::kGpus, ""});
+  const ContainerKeys& keys = labelled.keys;
+  for (const std::string& name : keys.cdi_devices) asked.push_back({Kind::kDevice, name});
+  // A container may create device files, so a rule gives it the devices with these numbers.
+  for (const DeviceRule& rule : keys.device_rules) asked.push_back({Kind::kDevice, rule.Devices()});
+  for (const std::string& type : keys.host_namespaces)
+    asked.push_back({Kind::kHostNamespace, type});
+  // The runtimes of GPU vendors give a container the GPUs that its variables name.
+  if (labelled.gpus || keys.runtime.contains("nvidia") || keys.runtime.contains("amd"))
+    asked.push_back({Kind::kGpus, ""});
   return asked;
 }
 
 std::string HowToAllow(const std::vector<std::string>& permissions) {
-  const bool has_gpus = std::ranges::count(permissions, KindName(Kind::kGpus)) > 0;
-  return "add `allow: [\"" + base::Join(permissions, "\", \"") + "\"]` to the executor" +
-         (has_gpus ? " docker" : "") + " in the node's YAML file, and restart swarmd";
+  return "add `allow: [\"" + base::Join(permissions, "\", \"") +
+         "\"]` to the executor in the node's YAML file, and restart swarmd";
 }
 
 Result<Allowance> Allowance::Parse(const std::vector<std::string>& texts) {
@@ -31,7 +38,7 @@ Result<Allowance> Allowance::Parse(const std::vector<std::string>& texts) {
       return Status(Code::kInvalidArgument,
                     "allow: \"" + text +
                         "\" is not needed, since every task may have it; permissions here are "
-                        "privileged, device, device:PATH and gpus");
+                        "privileged, device, device:PATH, host-namespace:TYPE and gpus");
     }
     out.grants_.push_back(*std::move(grant));
   }

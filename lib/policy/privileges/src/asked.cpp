@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "model/service.h"
+#include "privileges/allowance.h"
 #include "privileges/grant.h"
 #include "privileges/labels.h"
 #include "swarm/store.h"
@@ -107,15 +108,14 @@ bool UsesHostNetwork(const pb::ServiceSpec& spec, const Reader* objects) {
 std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
                           const Reader* objects) {
   AskedList out;
-  if (labelled.privileged || labelled.privileged_hooks) out.Add(Kind::kPrivileged);
-  for (const Device& device : labelled.devices) out.Add(Kind::kDevice, device.on_host);
-  if (labelled.gpus) out.Add(Kind::kGpus);
+  for (Asked& asked : AskedOfNode(labelled)) out.Add(std::move(asked));
   const pb::ContainerSpec& container = spec.task().container();
   for (const std::string& name : container.capability_add()) out.Add(AskedByCapability(name));
   for (const model::Mount& mount : model::MountsOf(container))
     AddMount(mount.spec(), labelled, &out);
   if (UsesHostNetwork(spec, objects)) out.Add(Kind::kHostNetwork);
-  if (ChangesProfile(container.privileges())) out.Add(Kind::kSecurityProfile);
+  if (ChangesProfile(container.privileges()) || labelled.keys.ChangesConfinement())
+    out.Add(Kind::kSecurityProfile);
   if (const std::string executor = UnconfinedExecutor(spec); !executor.empty())
     out.Add(Kind::kExecutor, executor);
   // The options of all log drivers but these three can name sockets and files of the node.

@@ -20,6 +20,7 @@ struct KindRow {
 constexpr auto kKinds = std::to_array<KindRow>({
     {"privileged"},
     {"device", "/dev/ttyUSB*"},
+    {"host-namespace", "pid"},
     {"gpus"},
     {"capability", "NET_ADMIN"},
     {"mount", "/srv/*"},

@@ -117,6 +117,7 @@ Result<Labelled> Read(const model::Workload& service) {
     }
     out.viewer_socket = true;
   }
+  SWARM_ASSIGN_OR_RETURN(out.keys, ReadContainerKeys(service));
   return out;
 }
 
@@ -158,6 +159,8 @@ Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
   }
   return out;
 }
+
+Result<Labelled> ReadLabels(const model::Workload& workload) { return Read(workload); }
 
 Result<Labelled> ReadLabels(const pb::Task& task) {
   SWARM_RETURN_IF_ERROR(model::CheckNamespaces(model::Of(task)));

@@ -34,9 +34,10 @@ enum class NodeFact : std::uint8_t {
   kExecutors,  // separated by commas; the first is the default. Docker Engines list none.
   kFeatures,   // see model::KnownFeatures
 
-  // An executor tells its agent these two. The agent passes them on under the executor's name.
+  // An executor tells its agent these three. The agent passes them on under the executor's name.
   kOwnOutage,     // why it cannot run tasks
   kOwnAllowance,  // its setting `allow`: "privileged,device:/dev/ttyUSB*", or "none"
+  kOwnOffers,     // what depends on the machine's programs: "runtime:runc,umask"
 
   // Only in the copy of a node that its agent gets: the addresses, separated by spaces, of the
   // nodes whose tasks are no longer kept.
@@ -79,5 +80,9 @@ std::optional<std::vector<std::string>> AllowanceOf(const pb::NodeDescription& n
                                                     std::string_view executor);
 // `allowance` is the executor's NodeFact::kOwnAllowance.
 void SetAllowance(std::string_view executor, std::string_view allowance, pb::NodeDescription* node);
+// The same for NodeFact::kOwnOffers.
+std::optional<std::vector<std::string>> OffersOf(const pb::NodeDescription& node,
+                                                 std::string_view executor);
+void SetOffers(std::string_view executor, std::string_view offers, pb::NodeDescription* node);
 
 }  // namespace swarm::conditions

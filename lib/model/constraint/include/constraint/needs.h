@@ -53,6 +53,7 @@ class ExecutorNeed {
   std::string name_;
   std::vector<std::string> permissions_;  // such as "device:/dev/fuse"
   std::vector<model::Feature> features_;
+  std::vector<std::string> offers_;  // such as "runtime:runsc"
   bool needs_swarmd_ = false;
   bool no_network_ = false;
   bool has_domain_ = false;

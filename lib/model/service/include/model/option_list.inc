@@ -23,7 +23,7 @@ SWARM_OPTION(kGpus, std::string_view, .key = "swarm.gpus", .places = kService | 
 // The members are in lib/policy/privileges/include/privileges/container_keys.h.
 SWARM_OPTION(kContainerKey, std::string_view, .key = "swarm.container.",
     .places = kService | kContainer, .replaces_tasks = true, .inherited = true,
-    .executors = "oci docker", .derived = {.compose_key = "{}"},
+    .executors = "oci docker", .may_be_empty = true, .derived = {.compose_key = "{}"},
     .example = "`swarm.container.pid=host`",
     .sentence = "The containers get this [key of Compose](privileges.md#labels).")
 SWARM_OPTION(kDockerSocket, std::string_view, .key = "swarm.docker-socket",

@@ -2,7 +2,7 @@
 //
 //   privileged   device:/dev/ttyUSB*   gpus   capability:NET_ADMIN   mount:/srv/*   host-network
 //   security-profile   executor:process   driver:syslog   viewer-socket   network:proxy
-//   port:8000-8099   exec   label:swarm.myplugin.*   domain:*.example.com
+//   port:8000-8099   exec   label:swarm.myplugin.*   domain:*.example.com   host-namespace:pid
 //
 // In a pattern, `*` matches any characters and `?` matches one character. A word without a pattern
 // permits everything of its kind. `all` permits every kind except those that only deployers need.
@@ -28,6 +28,7 @@ namespace pb = ::docker::swarmkit::v1;
 enum class Kind : unsigned char {
   kPrivileged,
   kDevice,
+  kHostNamespace,  // pid, ipc, uts or cgroup
   kGpus,
   kCapability,
   kMount,
@@ -48,7 +49,8 @@ enum class Kind : unsigned char {
   kDomain,  // a host in the label swarm.domain, with all its paths
 };
 
-// True for privileged, device and gpus, which Docker Swarm does not offer to services.
+// True for privileged, device, host-namespace and gpus, which Docker Swarm does not offer to
+// services.
 constexpr bool IsBeyondSwarm(Kind kind) { return kind <= Kind::kGpus; }
 constexpr bool IsForDeployers(Kind kind) { return kind >= Kind::kNetwork; }
 // Returns the word for this kind in a permission, such as "device".

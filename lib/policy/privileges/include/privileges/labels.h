@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "privileges/container_keys.h"
 #include "swarm/status.h"
 #include "swarmkit/v1/objects.pb.h"
 
@@ -42,12 +43,15 @@ struct Labelled {
   std::string publish_address;
   // A mount of Docker's socket has a viewer's rights only.
   bool viewer_socket = false;
+  ContainerKeys keys;
 };
 
 // These return InvalidArgument with the name and syntax of a malformed label. They also refuse a
 // publish address with a port in ingress mode, which cannot be bound to an address.
 Result<Labelled> ReadLabels(const pb::ServiceSpec& service);
 Result<Labelled> ReadLabels(const pb::Task& task);
+// Does not compare the labels with the networks and ports.
+Result<Labelled> ReadLabels(const model::Workload& workload);
 
 // Returns Unimplemented if the task has any of these labels, for executors that support none. If
 // `networked` is true, the node's networks publish the ports, so a publish address is accepted.
