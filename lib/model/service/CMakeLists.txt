@@ -1,5 +1,5 @@
 swarm_add_library(swarm_model
-  SOURCES src/hooks.cpp src/lifecycle.cpp src/mount.cpp src/option.cpp src/option_check.cpp src/options.cpp src/paths.cpp
+  SOURCES src/hooks.cpp src/lenders.cpp src/lifecycle.cpp src/mount.cpp src/option.cpp src/option_check.cpp src/options.cpp src/paths.cpp
           src/compose_view.cpp src/namespaces.cpp src/networking.cpp src/service.cpp
   LINK swarm::api)
 target_link_libraries(swarm_model PRIVATE swarm_base)

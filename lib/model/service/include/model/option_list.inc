@@ -121,6 +121,13 @@ SWARM_OPTION(kVolumesFrom, std::string_view, .key = "swarm.volumes-from", .place
     .example = "`shop_db:ro,shop_web`",
     .sentence = "The tasks mount the anonymous volumes of [these services of their "
                 "stack](stacks.md#volumes-of-another-service).")
+// Any node may run the step: one that ignores this keeps no anonymous volumes for the service.
+SWARM_OPTION(kStepOf, std::string_view, .key = "swarm.step-of", .places = kContainer,
+    .derived = {.compose_key = "pre_start",
+    .when_set = "the step mounts its service's anonymous volumes",
+    .when_removed = "the step no longer mounts its service's anonymous volumes"},
+    .example = "`shop_web`",
+    .sentence = "The job is a [step](stacks.md#steps-before-a-service-starts) of that service.")
 SWARM_OPTION(kLendsVolumes, bool, .key = "swarm.lends-volumes", .places = kContainer,
     .written = true, .executors = "oci docker", .by_default = "false",
     .sentence = "marks a job whose anonymous volumes are kept for `volumes_from`")
