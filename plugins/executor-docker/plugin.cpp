@@ -24,7 +24,7 @@ constexpr SettingDescriptor kSettings[] = {
      "Name in the engine's certificate. Empty: the host in the engine's address."},
     {"hostname", SettingType::kString, "\"\"", "Name of the node. Empty: the engine's hostname."},
     {"pull", SettingType::kChoice, "always",
-     "When to pull images. always: whenever a tag is resolved, but use the engine's image if the "
+     "When to pull images. always: whenever a service pulls, but use the engine's image if the "
      "registry "
      "fails. missing: only if the engine has no such image.",
      0, 0, "always,missing,never"},

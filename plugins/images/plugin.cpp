@@ -21,7 +21,7 @@ constexpr std::int64_t kSecond = 1'000'000'000;
 
 constexpr swarm::SettingDescriptor kSettings[] = {
     {"pull", SettingType::kChoice, "always",
-     "When to resolve a tag at its registry. always: each time that a service needs it, but use "
+     "When to resolve a tag at its registry. always: whenever a service pulls, but use "
      "the cluster's image if the registry fails. missing: only if this node has no such image. "
      "never: use only images of this node and of other nodes.",
      0, 0, "always,missing,never"},

@@ -281,6 +281,19 @@ Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListIma
     if (from.caller.role == Role::kViewer || !names.OwnsImage(image.name()))
       shown.clear_files_digest();
   }
+  if (!in.has_of_stack() || !from.caller.Sees(in.of_stack().stack())) return Status::Ok();
+  *out->mutable_of_stack() = in.of_stack();
+  if (from.caller.stacks.empty()) return Status::Ok();
+  // A stack learns what an engine has only under the names that its services have.
+  std::set<std::string> used;
+  for (const auto& [name, service] : in.of_stack().services()) used.insert(service.pin().image());
+  for (v1::EngineReport& engine : *out->mutable_of_stack()->mutable_engines()) {
+    auto& tags = *engine.mutable_tags();
+    const auto is_hidden = [&](const v1::EngineReport::Tag& tag) {
+      return !used.contains(tag.name()) && !names.SeesImage(tag.name());
+    };
+    tags.erase(std::remove_if(tags.begin(), tags.end(), is_hidden), tags.end());
+  }
   return Status::Ok();
 }
 

@@ -45,13 +45,23 @@ void Core::Start(engine::Client& client) {
                                              parts_.options.engine.address.local(),
                                              parts_.machine.state_dir);
   puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options, parts_.machine.registries);
+  if (!parts_.machine.state_dir.empty()) {
+    compose_ = std::make_unique<ComposeContainers>(*link_, parts_.runtime, parts_.log,
+                                                   parts_.machine.state_dir);
+  }
   if (parts_.machine.archives != nullptr) {
+    images_ = std::make_shared<EngineImages>(*parts_.machine.archives, *link_, compose_.get());
+    parts_.machine.archives->SetEngine(images_);
     loader_ = std::make_unique<ImageLoader>(*parts_.machine.archives, *link_, parts_.runtime);
   }
   events_ = std::make_unique<EventStream>(EventStream::Parts{
       *link_, parts_.log, parts_.options, *random_,
       [this](const std::string& task_id, const std::string& action) { OnChanged(task_id, action); },
-      [this] { OnConnected(); }, [this] { compare_.Run(CompareAll(), [](bool) {}); }});
+      [this] { OnConnected(); },
+      [this] {
+        compare_.Run(CompareAll(), [](bool) {});
+        if (!look_around_.busy()) look_around_.Run(LookAround(), [](bool) {});
+      }});
   loop_->Post([this] { events_->Begin(); });
 }
 
@@ -62,12 +72,15 @@ void Core::Stop() {
   scope_.Close();
   clean_up_.Cancel();
   compare_.Cancel();
+  look_around_.Cancel();
   late_sweep_.Cancel();
   compare_timer_.reset();
   for (auto& [id, handle] : std::exchange(handles_, {})) {
     handle->operation.Cancel();
     handle->stopping_again.Cancel();
   }
+  images_.reset();
+  compose_.reset();
   loader_.reset();
 }
 
@@ -212,6 +225,7 @@ void Core::OnConnected() {
     if (handle->ended) CompareSoon();
   }
   BeginCleanUp();
+  if (!look_around_.busy()) look_around_.Run(LookAround(), [](bool) {});
 }
 
 // --- the node ---

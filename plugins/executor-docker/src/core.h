@@ -16,6 +16,7 @@
 
 #include "access.h"
 #include "coroutines/async.h"
+#include "engine_images.h"
 #include "engine_volumes.h"
 #include "event_stream.h"
 #include "handle.h"
@@ -132,14 +133,16 @@ class Core : public std::enable_shared_from_this<Core> {
   // Null if the engine does not describe the image.
   Async<nlohmann::json> DescribeImage(std::string image);
   Async<swarmd::v1::PinImageResponse> AskForPin(swarmd::v1::PinImageRequest request);
+  // Describes an inspected image for the leader. `image` may be null.
+  Async<swarmd::v1::PinImageRequest> DescribeForPin(Handle& handle, nlohmann::json image);
   Async<ImageChoice> ChooseImage(Handle& handle);
   // Returns false if the leader has pinned the task's tag to another image meanwhile.
   Async<bool> OfferImage(Handle& handle, std::string image);
   // Returns false if it is to be tried again.
   Async<bool> AdoptImage(Handle& handle, std::string image_id);
   Async<StepResult> EnsureVolumes(Handle& handle);
-  bool MayPull(const std::string& image) const;
-  Async<bool> NeedsPull(std::string image);
+  bool MayPull(const ImageChoice& image) const;
+  Async<bool> NeedsPull(ImageChoice image);
   Async<bool> HasImage(std::string image);
   Async<StepResult> CreateFromCluster(Handle& handle, std::string id, Status pulled);
   // `image`: the name that the engine has for the task's image.
@@ -200,6 +203,8 @@ class Core : public std::enable_shared_from_this<Core> {
   Async<bool> FinishRemovals();
   Async<bool> Sweep();
   Async<bool> CompareAll();
+  // Looks after what no event tells of: Compose's containers, and copies of removed images.
+  Async<bool> LookAround();
   // One comparison serves all reasons that come together.
   void CompareSoon();
   void OnConnected();
@@ -216,7 +221,9 @@ class Core : public std::enable_shared_from_this<Core> {
   std::unique_ptr<Link> link_;
   std::unique_ptr<EngineVolumes> volumes_;
   std::unique_ptr<Puller> puller_;
-  std::unique_ptr<ImageLoader> loader_;  // null without the plugin images
+  std::unique_ptr<ImageLoader> loader_;         // null without the plugin images
+  std::unique_ptr<ComposeContainers> compose_;  // null without a state folder
+  std::shared_ptr<EngineImages> images_;        // null without the plugin images
   std::unique_ptr<EventStream> events_;
   std::multimap<std::string, HandlePtr, std::less<>> handles_;
   // Tasks that the agent has given up before their removal was done.
@@ -228,6 +235,7 @@ class Core : public std::enable_shared_from_this<Core> {
   std::optional<std::set<std::string>> retained_;  // since the last sweep that worked: nothing
   AsyncSlot clean_up_{scope_};
   AsyncSlot compare_{scope_};
+  AsyncSlot look_around_{scope_};
   AsyncSlot late_sweep_{scope_};
   std::unique_ptr<Timer> compare_timer_;
 };

@@ -17,6 +17,7 @@
 #include "model/paths.h"
 #include "names.h"
 #include "volumes/task_mounts.h"
+#include "volumes/writers.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -28,13 +29,6 @@ constexpr Duration kWritersTimeout = std::chrono::seconds(2);
 constexpr int kMostForeignWriters = 8;
 // This timeout is long, because the engine deletes a volume's files before it answers.
 constexpr Duration kVolumeRemovalTimeout = std::chrono::hours(1);
-
-// Recognizes anonymous volumes by their names, because older engines do not label them.
-bool IsAnonymousVolume(const std::string& name) {
-  constexpr std::size_t kIdLength = 64;
-  return name.size() == kIdLength &&
-         name.find_first_not_of("0123456789abcdef") == std::string::npos;
-}
 
 void CopyTexts(const nlohmann::json& object, google::protobuf::Map<std::string, std::string>* out) {
   if (!object.is_object()) return;
@@ -95,14 +89,6 @@ engine::Request ContainersWithVolume(const std::string& name) {
       .Query("filters", engine::Filters({{"volume", {name}}}));
 }
 
-std::string NameOfContainer(const nlohmann::json& container) {
-  // Skip the names that come from links, such as "/web/db".
-  for (const nlohmann::json& entry : At(container, "Names")) {
-    if (const std::string name = Text(entry); name.rfind('/') == 0) return name.substr(1);
-  }
-  return Text(At(container, "Id"));
-}
-
 std::set<std::string> WrittenPaths(const nlohmann::json& container,
                                    const std::map<std::string, std::string>& paths_of_volumes) {
   std::set<std::string> out;
@@ -122,6 +108,20 @@ Status UsedByContainer(const std::string& name) {
 }
 
 }  // namespace
+
+bool IsAnonymousVolume(const std::string& name) {
+  constexpr std::size_t kIdLength = 64;
+  return name.size() == kIdLength &&
+         name.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
+std::string NameOfContainer(const nlohmann::json& container) {
+  // Skip the names that come from links, such as "/web/db".
+  for (const nlohmann::json& entry : At(container, "Names")) {
+    if (const std::string name = Text(entry); name.rfind('/') == 0) return name.substr(1);
+  }
+  return Text(At(container, "Id"));
+}
 
 EngineVolumes::EngineVolumes(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::Pump& pump,
                              Link& link, bool local, const std::string& state_dir)
@@ -233,6 +233,32 @@ Async<Status> EngineVolumes::Adopt(Pointers* pointers) {
         co_return points.status().WithContext("cannot keep volume " + volume.name());
       (*pointers)[volume.name()] = name;
     }
+  }
+  co_return Status::Ok();
+}
+
+Async<Status> EngineVolumes::TakeOver(pb::Task task, pb::ContainerSpec named,
+                                      swarmd::v1::EngineReport::Container predecessor) {
+  MountedVolumes mounted;
+  for (const auto& [target, name] : predecessor.volumes()) mounted[name] = target;
+  const std::map<std::string, NodeVolume> wanted = AnonymousSlotVolumes(task, mounted);
+  for (const auto& [name, volume] : wanted) {
+    if (!std::ranges::contains(named.mounts(), volume.name(), &pb::Mount::source)) continue;
+    const Result<NodeVolume> own = co_await AskVolume(volume.name());
+    if (own.ok()) continue;
+    if (own.status().code() != Code::kNotFound) co_return own.status();
+    if (predecessor.runs()) {
+      FolderProbe::ForeignWriter writer;
+      writer.set_name("container " + predecessor.name());
+      writer.set_compose_project(predecessor.project());
+      writer.set_confirmed(true);
+      co_return Status(Code::kFailedPrecondition,
+                       "waiting for the volume at " + volume.slot().target() +
+                           ", which is in use by " + volumes::Describe(writer) + ": " +
+                           volumes::HowToStop(writer));
+    }
+    const Result<bool> points = co_await CreatePointer(volume, name);
+    if (!points.ok()) co_return points.status().WithContext("cannot take over volume " + name);
   }
   co_return Status::Ok();
 }

@@ -16,12 +16,18 @@
 #include "coroutines/async.h"
 #include "inspect.h"
 #include "link.h"
+#include "swarmd/v1/images.pb.h"
 #include "volumes/disk_volumes.h"
 
 namespace swarm::executor_docker {
 
 using volumes::FolderProbe;
 using volumes::NodeVolume;
+
+// Recognizes anonymous volumes by their names, because older engines do not label them.
+bool IsAnonymousVolume(const std::string& name);
+// `container` is a row of GET /containers/json.
+std::string NameOfContainer(const nlohmann::json& container);
 
 class EngineVolumes final : public volumes::DiskVolumes {
  public:
@@ -35,6 +41,11 @@ class EngineVolumes final : public volumes::DiskVolumes {
   void NoteMounts(const std::shared_ptr<const pb::Task>& task);
   // Records the task if its container has anonymous volumes that may belong to its slot.
   void NoteContainer(const std::shared_ptr<const pb::Task>& task, const MountedVolumes& mounted);
+  // Gives the task's slot the anonymous volumes of a container of Docker Compose, unless the slot
+  // has volumes of its own at these paths. `named` has the mounts of the task's container, with
+  // their names. Fails while the container runs.
+  Async<Status> TakeOver(pb::Task task, pb::ContainerSpec named,
+                         swarmd::v1::EngineReport::Container predecessor);
   // Makes the mounts of pointers mount the volumes that have the files.
   Async<Status> FollowPointers(pb::ContainerSpec* spec);
   // Returns whether a container with these mounts must be removed without its anonymous volumes.

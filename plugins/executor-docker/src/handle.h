@@ -14,6 +14,7 @@
 #include "inspect.h"
 #include "swarm/executor.h"
 #include "swarm/health_checks.h"
+#include "swarmd/v1/images.pb.h"
 
 namespace swarm::executor_docker {
 
@@ -26,6 +27,8 @@ struct ImageChoice {
   bool is_present = false;          // the engine has the right image under that name
   bool needs_pin = false;           // the leader has yet to accept what the tag means
   bool is_pulled = false;
+  bool prefers_own = false;  // an image that the engine has under the tag will do
+  bool never_pulls = false;
 };
 
 // Threading: [loop].
@@ -48,6 +51,8 @@ struct Handle {
   std::shared_ptr<const pb::Task> task;
   Function<void(std::string)> progress;
   ImageChoice image;
+  // The container of Docker Compose whose place the task takes, until its own is created.
+  std::optional<swarmd::v1::EngineReport::Container> predecessor;
   // Tells the leader which image an adopted container runs.
   std::shared_ptr<void> adoption;
   // Empty: not known, or there is none.

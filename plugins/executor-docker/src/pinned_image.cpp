@@ -1,11 +1,14 @@
 // Decides which of the engine's images a task runs if the leader has pinned its service's tag. The
 // *pin* is the digest that the leader stores for the tag, so that all tasks run the same image.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core.h"
 #include "json_read.h"
+#include "model/service.h"
 #include "registry/reference.h"
 
 namespace swarm::executor_docker {
@@ -14,28 +17,35 @@ namespace {
 using swarmd::v1::PinImageRequest;
 using swarmd::v1::PinImageResponse;
 
-// Describes an inspected image for the leader. An image that was built on the engine has no
-// registry digest, so its ID is used instead.
-PinImageRequest DescribeForPin(const Handle& handle, const nlohmann::json& image) {
-  PinImageRequest found;
-  found.set_task_id(handle.task_id);
-  found.set_id(Text(At(image, "Id")));
-  found.set_digest(found.id());
-  found.set_origin(PinImageRequest::NODE);
-  const auto wanted = registry::ParseReference(handle.task->spec().container().image());
-  for (const std::string& name : Texts(At(image, "RepoDigests"))) {
-    const auto known = registry::ParseReference(name);
-    if (!wanted.ok() || !known.ok() || known->FamiliarName() != wanted->FamiliarName() ||
-        !registry::IsDigest(known->digest))
-      continue;
-    found.set_has_other_digests(found.origin() == PinImageRequest::UNKNOWN);
-    found.set_digest(known->digest);
-    found.set_origin(PinImageRequest::UNKNOWN);
-  }
-  return found;
+// Returns whether the task keeps the image of the Compose container whose place it takes.
+bool KeepsImageOfPredecessor(const Handle& handle) {
+  if (!handle.predecessor || handle.predecessor->image_id().empty() ||
+      model::Of(*handle.task).Has(option::kImageRenewal))
+    return false;
+  const auto had = registry::ParseReference(handle.predecessor->image());
+  const auto has = registry::ParseReference(handle.task->spec().container().image());
+  return had.ok() && has.ok() && had->FamiliarName() == has->FamiliarName() && had->tag == has->tag;
 }
 
 }  // namespace
+
+// An image that was built on the engine has no registry digest, so its ID is used instead.
+Async<PinImageRequest> Core::DescribeForPin(Handle& handle, nlohmann::json image) {
+  const std::string tag = handle.task->spec().container().image();
+  const nlohmann::json tagged = co_await DescribeImage(tag);
+  const std::vector<std::string> digests = RegistryDigestsOf(image, tag);
+  PinImageRequest found;
+  found.set_task_id(handle.task_id);
+  found.set_has_engine(true);
+  if (std::string id = Text(At(tagged, "Id")); registry::IsDigest(id))
+    found.set_tagged_id(std::move(id));
+  if (image.is_null()) co_return found;
+  found.set_id(Text(At(image, "Id")));
+  found.set_digest(digests.empty() ? found.id() : digests.back());
+  found.set_origin(digests.empty() ? PinImageRequest::NODE : PinImageRequest::UNKNOWN);
+  found.set_has_other_digests(digests.size() > 1);
+  co_return found;
+}
 
 Async<nlohmann::json> Core::DescribeImage(std::string image) {
   engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
@@ -56,24 +66,28 @@ Async<ImageChoice> Core::ChooseImage(Handle& handle) {
   const std::string tag = handle.task->spec().container().image();
   ImageChoice choice{.name = tag};
   if (!loader_ || !registry::IsMovableTag(tag)) co_return choice;
-  PinImageRequest question;
-  question.set_task_id(handle.task_id);
+  PinImageRequest question = co_await DescribeForPin(handle, nlohmann::json());
   const PinImageResponse pin = co_await AskForPin(std::move(question));
   choice.needs_pin = pin.digest().empty();
-  if (choice.needs_pin || pin.is_loaded_tag()) co_return choice;
+  choice.prefers_own = choice.needs_pin && pin.prefers_own();
+  choice.never_pulls = choice.needs_pin && pin.never_pulls();
+  if ((choice.needs_pin && !(choice.prefers_own && KeepsImageOfPredecessor(handle))) ||
+      pin.is_loaded_tag())
+    co_return choice;
+  const std::string wanted = choice.needs_pin ? handle.predecessor->image_id() : pin.digest();
   choice.pinned_service = pin.service();
   const nlohmann::json tagged = co_await DescribeImage(tag);
-  const PinImageRequest present = DescribeForPin(handle, tagged);
-  choice.is_present = present.digest() == pin.digest() || present.id() == pin.digest();
+  choice.is_present = Text(At(tagged, "Id")) == wanted ||
+                      std::ranges::contains(RegistryDigestsOf(tagged, tag), wanted);
   if (choice.is_present) co_return choice;
-  choice.is_present = co_await HasImage(pin.digest());
-  choice.name = choice.is_present ? pin.digest() : registry::WithDigest(tag, pin.digest());
+  choice.is_present = co_await HasImage(wanted);
+  choice.name = choice.is_present ? wanted : registry::WithDigest(tag, wanted);
   co_return choice;
 }
 
 Async<bool> Core::OfferImage(Handle& handle, std::string image) {
   const nlohmann::json described = co_await DescribeImage(std::move(image));
-  PinImageRequest found = DescribeForPin(handle, described);
+  PinImageRequest found = co_await DescribeForPin(handle, described);
   // Go on without a pin. Creating the container will report what is wrong.
   if (!registry::IsDigest(found.id())) co_return true;
   if (handle.image.is_pulled && found.origin() == PinImageRequest::UNKNOWN)
@@ -86,7 +100,7 @@ Async<bool> Core::OfferImage(Handle& handle, std::string image) {
 Async<bool> Core::AdoptImage(Handle& handle, std::string image_id) {
   if (!loader_ || !registry::IsMovableTag(handle.task->spec().container().image())) co_return true;
   const nlohmann::json described = co_await DescribeImage(std::move(image_id));
-  PinImageRequest found = DescribeForPin(handle, described);
+  PinImageRequest found = co_await DescribeForPin(handle, described);
   if (!registry::IsDigest(found.id())) co_return false;
   found.set_runs(true);
   handle.adoption = parts_.machine.archives->Pin(std::move(found), [](const PinImageResponse&) {});

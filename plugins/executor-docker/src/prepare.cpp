@@ -103,13 +103,18 @@ Async<StepResult> Core::Create(Handle& handle) {
   if (!networks.status.ok()) co_return networks;
   StepResult volumes = co_await EnsureVolumes(handle);
   if (!volumes.status.ok()) co_return volumes;
+  if (compose_) {
+    auto predecessor = co_await compose_->PredecessorOf(*handle.task);
+    if (!predecessor.ok()) co_return StepResult::Retry(predecessor.status());
+    handle.predecessor = *std::move(predecessor);
+  }
   handle.image = co_await ChooseImage(handle);
   const std::string image = handle.image.name;
   if (handle.image.is_present) co_return co_await SendCreate(handle, image, Status::Ok());
   std::optional<images::KnownImage> known;
   if (loader_ && !registry::IsImageId(image)) known = co_await loader_->Find(handle);
   if (known && known->loaded) co_return co_await CreateFromCluster(handle, known->id, Status::Ok());
-  const bool pull = co_await NeedsPull(image);
+  const bool pull = co_await NeedsPull(handle.image);
   if (!pull) {
     StepResult created = co_await SendCreate(handle, image, Status::Ok());
     // An engine may know an image of which it has only the parts for other platforms.
@@ -117,7 +122,9 @@ Async<StepResult> Core::Create(Handle& handle) {
         created.status.code() == Code::kNotFound &&
         foreign::Says(created.status.message(), foreign::Phrase::kEngineNamesImage);
     if (!lacks_image) co_return created;
-    if (!MayPull(image)) {
+    if (!MayPull(handle.image)) {
+      if (!known && handle.image.never_pulls)
+        co_return StepResult::Failed(images::MayNotPull(image));
       if (!known) co_return created;
       co_return co_await CreateFromCluster(handle, known->id, Status::Ok());
     }
@@ -152,17 +159,18 @@ Async<StepResult> Core::CreateFromCluster(Handle& handle, std::string id, Status
   co_return co_await SendCreate(handle, std::move(name), Status::Ok());
 }
 
-bool Core::MayPull(const std::string& image) const {
-  return parts_.options.pull != PullPolicy::kNever && !registry::IsImageId(image) &&
-         registry::ParseReference(image).ok();
+bool Core::MayPull(const ImageChoice& image) const {
+  return parts_.options.pull != PullPolicy::kNever && !image.never_pulls &&
+         !registry::IsImageId(image.name) && registry::ParseReference(image.name).ok();
 }
 
 // A digest names content that cannot change, so what is there needs no registry.
-Async<bool> Core::NeedsPull(std::string image) {
+Async<bool> Core::NeedsPull(ImageChoice image) {
   if (!MayPull(image)) co_return false;
-  if (registry::WithoutDigest(image) == image && parts_.options.pull == PullPolicy::kAlways)
+  if (registry::WithoutDigest(image.name) == image.name && !image.prefers_own &&
+      parts_.options.pull == PullPolicy::kAlways)
     co_return true;
-  const bool has = co_await HasImage(std::move(image));
+  const bool has = co_await HasImage(std::move(image.name));
   co_return !has;
 }
 
@@ -275,6 +283,11 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
                        Texts(At(config, "Cmd")), EngineNetworksOf(*handle.task)};
     }
   }
+  if (handle.predecessor) {
+    const Status taken =
+        co_await volumes_->TakeOver(*handle.task, task.spec().container(), *handle.predecessor);
+    if (!taken.ok()) co_return StepResult::Retry(taken);
+  }
   const Status followed =
       co_await volumes_->FollowPointers(task.mutable_spec()->mutable_container());
   if (followed.code() == Code::kUnavailable) co_return StepResult::Retry(followed);
@@ -290,6 +303,7 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
   request.timeout = kSlowCalls * parts_.options.engine.call_timeout;
   const engine::Reply made = co_await Make(std::move(request));
   if (made.ok()) {
+    if (handle.predecessor) compose_->NoteReplaced(std::exchange(handle.predecessor, {})->id());
     if (const auto answer = made.Json(); answer.ok()) {
       handle.container_id = Text(At(*answer, "Id"));
       for (const auto& warning : At(*answer, "Warnings")) {

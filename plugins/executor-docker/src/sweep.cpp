@@ -101,6 +101,13 @@ void Core::CompareSoon() {
   });
 }
 
+// Whatever fails is tried again at the next poll.
+Async<bool> Core::LookAround() {
+  if (compose_) (void)co_await compose_->Observe();
+  if (images_) (void)co_await images_->RemoveHeldCopies();
+  co_return true;
+}
+
 Async<bool> Core::CompareAll() {
   if (node_id_.empty()) co_return false;
   engine::Request list = ListOf(node_id_);

@@ -21,6 +21,7 @@
 #include "relay.h"
 #include "removal.h"
 #include "service/image_pins.h"
+#include "stack_facts.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
 #include "swarmd/v1/images.calls.h"
@@ -51,6 +52,7 @@ class CacheService final : public ComponentLogic {
         relay_(context, directory_),
         prefetcher_(context, directory_),
         lookup_(context, host),
+        data_(service_data::FindCatalog(host)),
         pins_(context, {[this](const std::string& name) { return FindTrustedImage(name); },
                         std::bind_front(&TagLookup::Ask, &lookup_)}),
         handlers_(host.router()) {}
@@ -511,14 +513,16 @@ class CacheService final : public ComponentLogic {
     publish_poll_ = context_.loop().After(kPublishPoll, [this] { AnswerPublications(); });
   }
 
-  void List(const CallContext&, const api::ListImagesRequest&, UnaryReply reply) {
+  void List(const CallContext&, const api::ListImagesRequest& request, UnaryReply reply) {
     api::ListImagesResponse response;
     for (api::Image& image : ListAll(catalog_, directory_)) {
       *response.add_images() = std::move(image);
     }
     response.set_pins_tags(true);
     response.set_has_nodes_without_pins(HasNodeWithoutPins(*context_.Read()));
-    reply(Payload::Of(std::move(response)));
+    if (request.stack().empty()) return reply(Payload::Of(std::move(response)));
+    ReplyWithStackFacts({context_, directory_, lookup_, data_}, request, std::move(response),
+                        std::move(reply));
   }
 
   void Remove(const CallContext&, const api::RemoveImageRequest& request, UnaryReply reply) {
@@ -597,6 +601,7 @@ class CacheService final : public ComponentLogic {
   Relay relay_;
   Prefetcher prefetcher_;
   TagLookup lookup_;
+  const service_data::Catalog& data_;
   PinKeeper pins_;
   bool pins_changed_ = false;
   // The last result of FindDisplaced. Managers keep these images too.

@@ -70,6 +70,7 @@ Status Directory::OnReport(const std::string& node, Session& session, const Payl
       if (std::ssize(images) < kMaxImages && IsWellFormed(image)) images.push_back(image);
     }
     SetImages(node, session, std::move(images));
+    session.has_engine = report->inventory().has_engine();
     on_inventory_(node, !std::exchange(session.reported, true));
     return Status::Ok();
   }
@@ -198,6 +199,11 @@ const std::vector<api::Image>& Directory::ImagesOf(const std::string& node) cons
   static const std::vector<api::Image> none;
   const auto found = sessions_.find(node);
   return found == sessions_.end() ? none : found->second.images;
+}
+
+bool Directory::HasEngine(const std::string& node) const {
+  const auto found = sessions_.find(node);
+  return found != sessions_.end() && found->second.has_engine;
 }
 
 bool Directory::HasReported(const std::string& node) const {

@@ -53,6 +53,7 @@ class Directory {
   const std::vector<api::Image>& ImagesOf(const std::string& node) const;
   // Returns whether the node has reported its images in this session.
   bool HasReported(const std::string& node) const;
+  bool HasEngine(const std::string& node) const;
   // Returns the node's image with this full name, or null.
   const api::Image* Find(const std::string& node, std::string_view name) const;
 
@@ -67,6 +68,7 @@ class Directory {
     ServerStreamPtr stream;
     std::uint64_t id = 0;
     bool reported = false;
+    bool has_engine = false;
     std::vector<api::Image> images = {};
     std::map<std::uint64_t, Waiting> waiting = {};  // by order
     SteadyTime last_reply = {};

@@ -135,6 +135,10 @@ void NodeImages::Attach(Attachment attachment, Function<void()> done) {
       });
 }
 
+void NodeImages::SetEngine(const std::weak_ptr<images::Engine>& engine) {
+  parts_->context.loop->Post([parts = parts_.get(), engine] { parts->session->SetEngine(engine); });
+}
+
 Result<std::unique_ptr<NodeArchives>> NodeArchives::Create(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN(NodeImages * node, FindNodeImages(context));
   return std::make_unique<NodeArchives>(*node);
@@ -155,6 +159,14 @@ std::shared_ptr<void> NodeArchives::Export(images::ImageRequest request, std::st
                                            Function<void(Result<images::Archive>)> done) noexcept {
   return node_.exporter().Export(std::move(request), std::move(tag), std::move(progress),
                                  std::move(done));
+}
+
+bool NodeArchives::Has(const std::string& digest) const noexcept {
+  return node_.store().Find("image@" + digest).ok();
+}
+
+void NodeArchives::SetEngine(const std::weak_ptr<images::Engine>& engine) noexcept {
+  node_.SetEngine(engine);
 }
 
 Result<std::unique_ptr<WorkerLink>> WorkerLink::Create(InstanceContext& context) {

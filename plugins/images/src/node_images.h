@@ -41,6 +41,8 @@ class NodeImages final : public Provides<images::Images> {
   // Sets how the node reaches its cluster (see uplink.h). `done` runs when the earlier attachment
   // is no longer used.
   void Attach(Attachment attachment, Function<void()> done);
+  // [any] Valid between Start and Stop.
+  void SetEngine(const std::weak_ptr<images::Engine>& engine);
   // [any] These accessors are valid between Start and Stop.
   Exporter& exporter();
   TaskImages& tasks();
@@ -73,6 +75,8 @@ class NodeArchives final : public Provides<images::Archives> {
   std::shared_ptr<void> Export(images::ImageRequest request, std::string tag,
                                Function<void(std::string)> progress,
                                Function<void(Result<images::Archive>)> done) noexcept override;
+  bool Has(const std::string& digest) const noexcept override;
+  void SetEngine(const std::weak_ptr<images::Engine>& engine) noexcept override;
 
  private:
   NodeImages& node_;

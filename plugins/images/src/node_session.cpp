@@ -11,13 +11,14 @@
 namespace swarm::image_sharing {
 namespace {
 
-api::ImageReport InventoryOf(std::vector<images::ImageInfo> all) {
+api::ImageReport InventoryOf(std::vector<images::ImageInfo> all, bool has_engine) {
   // If there are too many images, report the most important ones.
   std::ranges::sort(all, std::greater(), [](const images::ImageInfo& info) {
     return std::pair(info.tasks > 0 || info.loaded_here, info.last_used);
   });
   api::ImageReport report;
   auto* inventory = report.mutable_inventory();
+  inventory->set_has_engine(has_engine);
   for (const images::ImageInfo& info : all) {
     if (inventory->images_size() < kMaxImages) *inventory->add_images() = ToImage(info);
   }
@@ -54,10 +55,15 @@ void NodeSession::OnImagesChanged() {
   if (!stream_.channel()) return;
   report_again_ = std::exchange(reporting_, true);
   if (report_again_) return;
-  stream_.Send(InventoryOf(store_.List()), [this] {
+  stream_.Send(InventoryOf(store_.List(), !engine_.expired()), [this] {
     reporting_ = false;
     if (report_again_) OnImagesChanged();
   });
+}
+
+void NodeSession::SetEngine(std::weak_ptr<images::Engine> engine) {
+  engine_ = std::move(engine);
+  OnImagesChanged();
 }
 
 void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
@@ -86,15 +92,18 @@ void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
           });
     }
     case api::ImageOrder::kRemove:
-      return RemoveFrom(0, order, {}, std::move(done));
+      return RemoveFrom(0, order, {}, AfterEngineCopies(std::move(done)));
     case api::ImageOrder::kPrune:
       return store_.Prune(order->prune().all(),
-                          [done = std::move(done)](const Result<images::Removed>& removed) mutable {
+                          [done = AfterEngineCopies(std::move(done))](
+                              const Result<images::Removed>& removed) mutable {
                             if (!removed.ok()) return done(removed.status());
                             Reply reply;
                             AddRemoved(*removed, reply.mutable_removed());
                             done(std::move(reply));
                           });
+    case api::ImageOrder::kAskEngine:
+      return AskEngine(order->ask_engine(), std::move(done));
     case api::ImageOrder::ORDER_NOT_SET:
       return done(Status(Code::kUnimplemented, "this node's version does not support the request"));
   }
@@ -110,6 +119,33 @@ Function<void(Result<NodeSession::Reply>)> NodeSession::Replier(std::uint64_t or
     if (result.ok()) *reply = *std::move(result);
     reply->set_order(order);
     stream_.Send(std::move(report));
+  });
+}
+
+Function<void(Result<NodeSession::Reply>)> NodeSession::AfterEngineCopies(
+    Function<void(Result<Reply>)> done) const {
+  return [weak = engine_, done = std::move(done)](Result<Reply> result) mutable {
+    const auto engine = weak.lock();
+    if (!engine || !result.ok()) return done(std::move(result));
+    engine->RemoveCopies([reply = *std::move(result), done = std::move(done)](
+                             const Result<std::vector<std::string>>& tags) mutable {
+      api::RemoveImagesResponse& removed = *reply.mutable_removed();
+      if (tags.ok()) removed.mutable_names()->Add(tags->begin(), tags->end());
+      if (!tags.ok()) removed.add_warnings(tags.status().message());
+      done(std::move(reply));
+    });
+  };
+}
+
+void NodeSession::AskEngine(const api::ListImagesRequest& request,
+                            Function<void(Result<Reply>)> done) const {
+  const auto engine = engine_.lock();
+  if (!engine) return done(Reply());
+  engine->Describe(request, [done = std::move(done)](Result<api::EngineReport> report) mutable {
+    if (!report.ok()) return done(report.status());
+    Reply reply;
+    *reply.mutable_engine() = *std::move(report);
+    done(std::move(reply));
   });
 }
 

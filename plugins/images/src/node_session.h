@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "copies.h"
+#include "images/archives.h"
 #include "images/store.h"
 #include "kit/manager_stream.h"
 #include "node_context.h"
@@ -23,6 +24,7 @@ class NodeSession {
   // Ends the session, and opens another if the node is in a cluster.
   void Restart();
   void OnImagesChanged();
+  void SetEngine(std::weak_ptr<images::Engine> engine);
 
  private:
   using Reply = api::ImageReport::Reply;
@@ -31,6 +33,9 @@ class NodeSession {
   void OnOrder(const std::shared_ptr<const api::ImageOrder>& order);
   // Returns a callback, usable on any thread, that answers the order.
   Function<void(Result<Reply>)> Replier(std::uint64_t order);
+  // Returns a callback for the end of a removal, which first removes the engine's copies too.
+  Function<void(Result<Reply>)> AfterEngineCopies(Function<void(Result<Reply>)> done) const;
+  void AskEngine(const api::ListImagesRequest& request, Function<void(Result<Reply>)> done) const;
   // [disk]
   Result<Reply> ReadChunk(const api::ImageOrder::Read& read) const;
   void RemoveFrom(int index, std::shared_ptr<const api::ImageOrder> order, Reply reply,
@@ -40,6 +45,7 @@ class NodeSession {
   images::Store& store_;
   Uplink& uplink_;
   Copies& copies_;
+  std::weak_ptr<images::Engine> engine_;
   kit::ManagerStream<api::ImageReport, api::ImageOrder> stream_;
   bool has_received_keep_order_ = false;
   bool reporting_ = false;

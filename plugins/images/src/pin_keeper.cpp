@@ -1,5 +1,7 @@
 #include "pin_keeper.h"
 
+#include <google/protobuf/util/message_differencer.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -7,6 +9,7 @@
 #include "pin_rules.h"
 #include "registry/reference.h"
 #include "service/image_pins.h"
+#include "service/image_renewal.h"
 
 namespace swarm::image_sharing {
 
@@ -18,6 +21,22 @@ namespace {
 // limit run whichever image the tag gives them.
 constexpr std::size_t kMaxNodeDigests = 256;
 
+// A node's own pull has moved the tag in its Docker Engine. Other services with that tag must not
+// mistake this for a user's pull, which their next deployment would follow.
+Status NoteOwnPull(Transaction& tx, const std::string& node, const std::string& image,
+                   const std::string& id) {
+  for (auto& record : kImagePins.List(tx)) {
+    bool changed = false;
+    for (api::ImagePin& pin : *record.value.mutable_pins()) {
+      const auto tagged = pin.mutable_tagged_ids()->find(node);
+      if (pin.image() != image || tagged == pin.mutable_tagged_ids()->end()) continue;
+      changed |= std::exchange(tagged->second, id) != id;
+    }
+    if (changed) SWARM_RETURN_IF_ERROR(kImagePins.Put(tx, record.key, record.value));
+  }
+  return Status::Ok();
+}
+
 }  // namespace
 
 // One node's PinImage request, with what the leader knows about the task's tag.
@@ -27,6 +46,13 @@ struct PinKeeper::Question {
   api::PinImageResponse Settle(api::ImagePin* pin) const;
   // Returns the digest that a manager or the registry vouches for, or "".
   std::string TrustedDigest(const api::ImagePin& pin) const;
+  // Whether the node offers an image that it has had for some time.
+  bool OffersOldImage() const {
+    return !request.digest().empty() && !request.runs() &&
+           request.origin() == api::PinImageRequest::UNKNOWN;
+  }
+  // Whether the registry is asked if it has the offered image, instead of what the tag means.
+  bool ChecksOffer() const { return !pulls && (is_manager || is_only_copy) && OffersOldImage(); }
   bool NodeHasImage(const std::string& digest) const {
     return digest == request.digest() || (known && known->digest() == digest && HasKnownId());
   }
@@ -40,26 +66,39 @@ struct PinKeeper::Question {
   bool is_manager = false;
   api::PinImageRequest request;
   TaskPtr task;
+  bool pulls = false;
+  // Whether the service has one task or has data, so that no other node's image competes.
+  bool is_only_copy = false;
   std::optional<api::Image> known = {};
   std::optional<std::string> registry_digest = {};  // absent until the registry has been asked
   UnaryReply reply;
 };
 
 std::string PinKeeper::Question::TrustedDigest(const api::ImagePin& pin) const {
+  const bool is_loaded = known && known->loaded();
+  const std::string confirmed = registry_digest.value_or("");
+  // The service has asked for a pull, but the node has not pulled. It gets the digest instead.
+  if (pulls && OffersOldImage() && !is_loaded && services::RenewalOf(model::Of(*task)) &&
+      (!registry_digest || !confirmed.empty()))
+    return confirmed;
   if (known) {
     const auto is_known = [this](const auto& entry) { return entry.second == known->digest(); };
+    // A Docker Engine has images of its own, which come before the copies of managers.
+    const bool will_do = is_loaded || (!pulls && !request.has_engine());
     if (NodeHasImage(known->digest()) || std::ranges::any_of(pin.node_digests(), is_known) ||
-        (known->loaded() && !request.runs()))
+        (will_do && !request.runs()))
       return known->digest();
   }
   const bool is_pulled = request.origin() == api::PinImageRequest::PULLED;
-  const std::string confirmed = registry_digest.value_or("");
   if (is_manager && request.runs() && request.origin() != api::PinImageRequest::NODE)
     return request.digest();
+  // With containerd's image store, a built image has a digest too, which is its ID.
+  if (is_manager && ChecksOffer() && request.digest() != request.id()) return request.digest();
   if (is_manager && is_pulled && confirmed.empty())
     return registry_digest || !request.has_other_digests() ? request.digest() : "";
-  // If the digests differ, the tag has moved during the worker's pull, or the worker lies.
-  return is_pulled || confirmed == request.digest() ? confirmed : "";
+  // If the digests differ, the tag has moved since the worker's pull, or the worker lies.
+  return is_pulled || confirmed == request.digest() || (!pulls && OffersOldImage()) ? confirmed
+                                                                                    : "";
 }
 
 api::PinImageResponse PinKeeper::Question::Settle(api::ImagePin* pin) const {
@@ -71,7 +110,11 @@ api::PinImageResponse PinKeeper::Question::Settle(api::ImagePin* pin) const {
     own[node] = request.digest();
   }
   const std::string& digest = own.contains(node) ? own.at(node) : pin->digest();
+  if (HasDigest(*pin) && !request.tagged_id().empty() && pin->tagged_ids().size() < kMaxNodeDigests)
+    pin->mutable_tagged_ids()->try_emplace(node, request.tagged_id());
   api::PinImageResponse response;
+  response.set_prefers_own(!pulls);
+  response.set_never_pulls(!model::Of(*task).Value(option::kPull));
   if (digest.empty() || (!request.digest().empty() && NodeHasImage(digest))) return response;
   response.set_digest(digest);
   response.set_is_loaded_tag(known && known->loaded() && known->digest() == digest);
@@ -119,7 +162,7 @@ void PinKeeper::Reconcile(const std::string& service_id, kit::Reconciler::Done d
 
 void PinKeeper::Pin(const std::string& node, bool is_manager, const api::PinImageRequest& request,
                     UnaryReply reply) {
-  for (const std::string& digest : {request.digest(), request.id()}) {
+  for (const std::string& digest : {request.digest(), request.id(), request.tagged_id()}) {
     if (!digest.empty() && !registry::IsDigest(digest))
       return reply(Status(Code::kInvalidArgument, "an image must be named by its SHA-256 digest"));
   }
@@ -137,6 +180,10 @@ void PinKeeper::Pin(const std::string& node, bool is_manager, const api::PinImag
 
   std::optional<api::ImagePins> pins = question->PinsIn(*view);
   if (!pins) return question->reply(Payload::Of(api::PinImageResponse()));
+  const auto service = view->Get<pb::Service>(task->service_id);
+  question->pulls = PullsTag(model::Of(*task), *service);
+  question->is_only_copy =
+      service->spec().replicated().replicas() == 1 || model::Of(*task).WritesData();
   const api::ImagePin& pin = PinOf(*task, &*pins);
   const bool is_undecided = pin.digest().empty() && !pin.node_digests().contains(node) &&
                             question->TrustedDigest(pin).empty();
@@ -147,7 +194,9 @@ void PinKeeper::Pin(const std::string& node, bool is_manager, const api::PinImag
 }
 
 void PinKeeper::AskRegistry(const QuestionPtr& question) {
-  const pb::ContainerSpec& container = question->task->spec->container();
+  pb::ContainerSpec container = question->task->spec->container();
+  if (question->ChecksOffer())
+    container.set_image(registry::WithDigest(container.image(), question->request.digest()));
   const std::string key = question->task->service_id + " " + container.image();
   std::vector<QuestionPtr>& waiting = verifying_[key];
   waiting.push_back(question);
@@ -168,19 +217,27 @@ void PinKeeper::Decide(const QuestionPtr& question) {
     std::optional<api::ImagePins> pins = question->PinsIn(reader);
     if (!pins) return pins;
     api::ImagePin& pin = PinOf(*question->task, &*pins);
-    const std::size_t size = pin.ByteSizeLong();
+    const api::ImagePin before = pin;
     *response = question->Settle(&pin);
-    // Settle only adds to a pin. A first pin that was taken from another service must be stored
-    // too, or it would change with that service.
+    // A first pin that was taken from another service must be stored too, or it would change with
+    // that service.
     const bool is_unstored = HasDigest(pin) && !kImagePins.Has(reader, question->task->service_id);
-    if (pin.ByteSizeLong() == size && !is_unstored) pins.reset();
+    if (google::protobuf::util::MessageDifferencer::Equals(before, pin) && !is_unstored)
+      pins.reset();
     return pins;
   };
-  if (!settle(*context_.Read())) return question->reply(Payload::Of(std::move(*response)));
+  const bool has_moved_tag = !question->request.tagged_id().empty() &&
+                             question->request.origin() == api::PinImageRequest::PULLED;
+  if (!has_moved_tag && !settle(*context_.Read()))
+    return question->reply(Payload::Of(std::move(*response)));
   context_.Update(
-      [settle, id = question->task->service_id](Transaction& tx) {
-        const std::optional<api::ImagePins> changed = settle(tx);
-        return changed ? kImagePins.Put(tx, id, *changed) : Status::Ok();
+      [settle, question, has_moved_tag](Transaction& tx) {
+        const Task& task = *question->task;
+        if (const std::optional<api::ImagePins> changed = settle(tx))
+          SWARM_RETURN_IF_ERROR(kImagePins.Put(tx, task.service_id, *changed));
+        if (!has_moved_tag) return Status::Ok();
+        return NoteOwnPull(tx, question->node, task.spec->container().image(),
+                           question->request.tagged_id());
       },
       [this, question, response](const Status& status) {
         // An unreadable record is reported as a problem, and must not keep tasks from starting.

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "rollout/rollback.h"
 #include "rollout/tags.h"
 #include "service/image_pins.h"
+#include "service/image_renewal.h"
 #include "service/release_records.h"
 
 namespace swarm::image_sharing {
@@ -143,14 +145,20 @@ api::ImagePin PinOfStack(const Reader& reader, const pb::Service& service) {
   });
 }
 
+// Returns whether the service has asked for a renewal since its newest pin was made.
+bool AwaitsRenewal(const pb::Service& service, const api::ImagePins& stored) {
+  const model::Service meaning = model::Of(service);
+  const std::string_view renewal = meaning.Value(option::kImageRenewal);
+  if (renewal.empty() || meaning.IsOneOff()) return false;
+  if (stored.pins().empty()) return true;
+  // A rollback may have brought an earlier label back, and a later restart must not act on it.
+  return renewal != stored.pins(0).renewal() &&
+         (meaning.IsJob() || services::RenewsImage(service.previous_spec(), service.spec()));
+}
+
 // Returns whether the service takes the image that its stack runs under the same tag: each run of a
-// job does, and so does a new service. A forced update asks for the tag's newest image instead.
-// swarmctl also forces an update if the release is about to give the stack a new image.
+// job does, and so does a new service.
 bool FollowsStack(const Reader& reader, const pb::Service& service, const api::ImagePins& stored) {
-  if (model::Of(service).IsOneOff()) return true;
-  const std::uint64_t last = stored.pins().empty() ? service.previous_spec().task().force_update()
-                                                   : stored.pins(0).force_update();
-  if (service.spec().task().force_update() != last) return false;
   if (model::Of(service).IsJob()) return true;
   // A service that has run without pins, as under a Docker Engine, has no pin either, but it has an
   // image of its own.
@@ -261,19 +269,19 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
     inherited = FindOriginalsPin(reader, service.spec(), &original_pins);
   } else if (ran && !service.has_job_status() && ReturnsTo(*ran, service)) {
     inherited = FindPin(stored, ScopeOfVersion(service, *ran));
-  } else if (previous.image() == current.image() &&
-             !model::Of(service).HasSameOptionsForNodes(model::Of(service.previous_spec()))) {
-    // The update was forced only to apply new labels, so keep the image.
-    inherited = FindPin(stored, previous);
   }
   api::ImagePin of_stack;
-  if (inherited == nullptr && FollowsStack(reader, service, stored)) {
-    of_stack = PinOfStack(reader, service);
-    inherited = &of_stack;
+  if (inherited == nullptr && !AwaitsRenewal(service, stored)) {
+    if (FollowsStack(reader, service, stored)) of_stack = PinOfStack(reader, service);
+    const bool keeps_own =
+        !HasDigest(of_stack) && !stored.pins().empty() && stored.pins(0).image() == current.image();
+    inherited = keeps_own ? &stored.pins(0) : &of_stack;
   }
+  current.set_renewal(std::string(model::Of(service).Value(option::kImageRenewal)));
   if (inherited != nullptr) {
     current.set_digest(inherited->digest());
     *current.mutable_node_digests() = inherited->node_digests();
+    *current.mutable_tagged_ids() = inherited->tagged_ids();
   }
   if (rollback_digest && !rollback_digest->empty() && *rollback_digest != current.digest()) {
     current.set_digest(*rollback_digest);
@@ -288,6 +296,22 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
     if (!SameScope(pin, current) && is_needed(pin)) *out.add_pins() = std::move(pin);
   }
   return out;
+}
+
+api::ImagePin PinOfNextTask(const Reader& reader, const pb::Service& service) {
+  const api::ImagePins pins = CurrentPins(reader, service);
+  const bool is_outdated = model::Of(service).IsJob() && AwaitsRenewal(service, pins);
+  return is_outdated ? PinScopeOf(service) : pins.pins(0);
+}
+
+bool PullsTag(const model::Workload& task, const pb::Service& service) {
+  if (!task.Value(option::kPull)) return false;
+  if (const auto renewal = services::RenewalOf(task))
+    return renewal->origin == services::ImageOrigin::kRegistry;
+  // A stack begins with the images that are there, as a Compose project does. Everything else
+  // pulls, as under Swarm.
+  const std::string& before = service.previous_spec().task().container().image();
+  return task.stack().empty() || (!before.empty() && before != task.container().image());
 }
 
 api::ImagePin& PinOf(const Task& task, api::ImagePins* pins) {

@@ -4,6 +4,7 @@
 // Threading: [any]; pure functions.
 #pragma once
 
+#include "model/service.h"
 #include "protocol.h"
 #include "swarm/store.h"
 
@@ -15,10 +16,18 @@ bool HasDigest(const api::ImagePin& pin);
 bool HasNodeWithoutPins(const Reader& reader);
 
 // Returns the service's stored pins, brought up to date. The pin of the service's current version
-// comes first. A changed image and a forced update begin without a digest. A new service and a
-// job's run get the digest that their stack runs under the same tag. A rollback gets the digest of
-// the version that it returns to.
+// comes first. A restart keeps the digest. A changed image name and a renewal
+// (service/image_renewal.h) begin without one. A new service and a job's run get the digest that
+// their stack runs under the same tag. A rollback gets the digest of the version that it returns
+// to.
 api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service);
+
+// Like the first of CurrentPins, but without digests if a job's next run will resolve the tag.
+api::ImagePin PinOfNextTask(const Reader& reader, const pb::Service& service);
+
+// Returns whether a task of the service, or the service itself, resolves a tag that has no pin yet
+// at its registry. Otherwise it takes the image that the cluster or its Docker Engine has.
+bool PullsTag(const model::Workload& task, const pb::Service& service);
 
 // Returns the task's pin. Adds a pin without digests if there is none.
 api::ImagePin& PinOf(const Task& task, api::ImagePins* pins);

@@ -6,15 +6,18 @@
 
 #include "constraint/constraint.h"
 #include "constraint/platforms.h"
+#include "pin_rules.h"
+#include "service/image_renewal.h"
 
 namespace swarm::image_sharing {
 namespace {
 
-bool MayNeedAnotherImage(const pb::TaskSpec& before, const pb::TaskSpec& now) {
-  const std::string& image = now.container().image();
-  // A forced update resolves the tag again, and the tag may have moved.
-  return image != before.container().image() ||
-         (now.force_update() != before.force_update() && PinnedDigest(image).empty());
+bool MayNeedAnotherImage(const pb::ServiceSpec& before, const pb::Service& now) {
+  const std::string& image = now.spec().task().container().image();
+  if (image == before.task().container().image() && !services::RenewsImage(before, now.spec()))
+    return false;
+  // A prefetch pulls, which would move a tag that the service is to take from the cluster.
+  return !PinnedDigest(image).empty() || PullsTag(model::Of(now), now);
 }
 
 }  // namespace
@@ -38,8 +41,7 @@ void Prefetcher::OnService(const Event& event) {
   const auto& service = *event.As<pb::Service>();
   const pb::ServiceSpec& spec = service.spec();
   const pb::ServiceSpec& before = event.OldAs<pb::Service>()->spec();
-  if (!MayNeedAnotherImage(before.task(), spec.task()) ||
-      (!spec.has_replicated() && !spec.has_global())) {
+  if (!MayNeedAnotherImage(before, service) || (!spec.has_replicated() && !spec.has_global())) {
     return;
   }
   Forget(service.id());

@@ -95,6 +95,7 @@ std::shared_ptr<void> TaskImages::Acquire(images::ImageRequest request,
   acquisition->done = std::move(done);
   acquisition->Continue([&] {
     return Pin(std::move(question), [this, acquisition](const api::PinImageResponse& pin) {
+      if (pin.digest().empty() && pin.never_pulls()) return AcquireOwn(acquisition);
       if (pin.digest().empty() || pin.is_loaded_tag()) return AcquireTag(acquisition, pin);
       AcquireDigest(acquisition, pin);
     });
@@ -123,6 +124,19 @@ void TaskImages::AcquireTag(const AcquisitionPtr& acquisition, const api::PinIma
         acquisition->request,
         [acquisition](std::string text) { acquisition->progress(std::move(text)); },
         context_.OnLoop(std::move(on_image)));
+  });
+}
+
+// Offers the image that this node has under the tag, without asking a registry.
+void TaskImages::AcquireOwn(const AcquisitionPtr& acquisition) {
+  const auto own = store_.Find(acquisition->request.image);
+  if (!own.ok()) return acquisition->Finish(images::MayNotPull(acquisition->request.image));
+  acquisition->Continue([&] {
+    return Pin(Describe(acquisition->request, own->manifest),
+               [this, acquisition, digest = own->digest](api::PinImageResponse pin) {
+                 if (pin.digest().empty()) pin.set_digest(digest);
+                 AcquireDigest(acquisition, pin);
+               });
   });
 }
 

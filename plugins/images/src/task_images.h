@@ -30,6 +30,7 @@ class TaskImages {
 
   void Ask(const std::shared_ptr<Question>& question);
   void AcquireTag(const AcquisitionPtr& acquisition, const api::PinImageResponse& pin);
+  void AcquireOwn(const AcquisitionPtr& acquisition);
   void AcquireDigest(const AcquisitionPtr& acquisition, const api::PinImageResponse& pin);
   void Confirm(const AcquisitionPtr& acquisition, images::UnpackedImage image,
                const api::PinImageResponse& pin);

@@ -28,8 +28,8 @@ bool SameScope(const swarmd::v1::ImagePin& a, const swarmd::v1::ImagePin& b);
 // yet.
 std::string PinnedDigestOf(const Reader& reader, const pb::Service& service);
 
-// Gives `restarted`, a forced update of `service`, the image that `service` runs. Otherwise a
-// forced update resolves the tag again.
+// Gives `restarted`, a forced update of `service`, the image that `service` runs. It is for writes
+// that keep the service's previous specification, by which a renewal is otherwise recognized.
 Status KeepPinnedImage(Transaction& tx, const pb::Service& service, const pb::Service& restarted);
 
 // Calls `visit` for each pinned digest. The specification that it passes has only a name, and an

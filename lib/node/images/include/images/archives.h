@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "images/images.h"
 #include "swarm/files.h"
@@ -28,6 +29,17 @@ struct Archive {
   std::shared_ptr<File> file;
 };
 
+// The image store of a Docker Engine, as its executor shows it to the plugin `images`.
+// Threading: [any]. No call blocks. `done` is called on any thread, or is destroyed.
+class Engine {
+ public:
+  virtual ~Engine() = default;
+  virtual void Describe(swarmd::v1::ListImagesRequest request,
+                        Function<void(Result<swarmd::v1::EngineReport>)> done) noexcept = 0;
+  // Removes the engine's copies of the images that the node no longer has. Reports their tags.
+  virtual void RemoveCopies(Function<void(Result<std::vector<std::string>>)> done) noexcept = 0;
+};
+
 // Threading: [any]. No call blocks; callbacks may run on any thread.
 class Archives {
  public:
@@ -46,6 +58,9 @@ class Archives {
   virtual std::shared_ptr<void> Export(ImageRequest request, std::string tag,
                                        Function<void(std::string)> progress,
                                        Function<void(Result<Archive>)> done) noexcept = 0;
+  // Returns whether this node has the image with that digest.
+  virtual bool Has(const std::string& /*digest*/) const noexcept { return true; }
+  virtual void SetEngine(const std::weak_ptr<Engine>& /*engine*/) noexcept {}
 };
 
 }  // namespace swarm::images

@@ -47,8 +47,15 @@ inline Status WithPinAdvice(const Status& failure, const std::string& service) {
   return {failure.code(),
           failure.message() +
               "; the service needs the digest that it was deployed with. To run the image that its "
-              "tag now points to, use `swarmctl service update --force " +
+              "tag now points to, use `swarmctl service update --pull " +
               service + "`"};
+}
+
+// The error of a task whose node lacks the image, and whose service forbids a pull.
+inline Status MayNotPull(const std::string& image) {
+  return {Code::kNotFound, "this node has no image " + image +
+                               ", and the service's pull_policy forbids a pull; load the image "
+                               "with `swarmctl image load`"};
 }
 
 // Threading: [any]. No call blocks; callbacks may run on any thread.

@@ -1,0 +1,102 @@
+#include "engine_images.h"
+
+#include <utility>
+
+#include "access.h"
+#include "json_read.h"
+#include "registry/reference.h"
+
+namespace swarm::executor_docker {
+namespace {
+
+// The reverse of EngineTagOf. Returns "" for any other tag.
+std::string DigestOfCopy(const std::string& tag) {
+  constexpr std::string_view kMark = ":sha256-";
+  const std::size_t at = tag.rfind(kMark);
+  if (at == std::string::npos) return "";
+  std::string digest = "sha256:" + tag.substr(at + kMark.size());
+  return registry::IsDigest(digest) ? digest : "";
+}
+
+}  // namespace
+
+std::vector<std::string> RegistryDigestsOf(const nlohmann::json& image, const std::string& name) {
+  std::vector<std::string> out;
+  const auto wanted = registry::ParseReference(name);
+  for (const std::string& listed : Texts(At(image, "RepoDigests"))) {
+    const auto known = registry::ParseReference(listed);
+    if (wanted.ok() && known.ok() && known->FamiliarName() == wanted->FamiliarName() &&
+        registry::IsDigest(known->digest))
+      out.push_back(known->digest);
+  }
+  return out;
+}
+
+void EngineImages::Describe(swarmd::v1::ListImagesRequest request,
+                            Function<void(Result<swarmd::v1::EngineReport>)> done) noexcept {
+  loop_->Post(
+      [self = shared_from_this(), request = std::move(request), done = std::move(done)]() mutable {
+        self->link_.scope().Spawn(self->AskReport(std::move(request)), std::move(done));
+      });
+}
+
+void EngineImages::RemoveCopies(Function<void(Result<std::vector<std::string>>)> done) noexcept {
+  loop_->Post([self = shared_from_this(), done = std::move(done)]() mutable {
+    self->has_listed_ = false;
+    self->link_.scope().Spawn(self->RemoveHeldCopies(), std::move(done));
+  });
+}
+
+Async<Result<swarmd::v1::EngineReport>> EngineImages::AskReport(
+    swarmd::v1::ListImagesRequest request) {
+  swarmd::v1::EngineReport out;
+  for (const std::string& name : request.names()) {
+    if (!registry::IsMovableTag(name)) continue;
+    engine::Request ask = engine::Request::Get("/images/" + engine::Escape(name) + "/json");
+    const engine::Reply found = co_await link_.Ask(std::move(ask));
+    if (found.failure == engine::Failure::kNotFound) continue;
+    if (!found.ok()) co_return AccessFailure(found);
+    const auto image = found.Json();
+    if (!image.ok()) co_return image.status();
+    swarmd::v1::EngineReport::Tag& tag = *out.add_tags();
+    tag.set_name(name);
+    tag.set_id(Text(At(*image, "Id")));
+    for (std::string& digest : RegistryDigestsOf(*image, name)) tag.add_digests(std::move(digest));
+  }
+  if (compose_ == nullptr) co_return out;
+  const auto containers = co_await compose_->OfProject(request.stack());
+  if (!containers.ok()) co_return containers.status();
+  out.mutable_containers()->Assign(containers->begin(), containers->end());
+  co_return out;
+}
+
+Async<Result<std::vector<std::string>>> EngineImages::RemoveHeldCopies() {
+  if (!has_listed_) {
+    engine::Request list = engine::Request::Get("/images/json");
+    const engine::Reply reply = co_await link_.Ask(std::move(list));
+    if (!reply.ok()) co_return AccessFailure(reply);
+    const auto images = reply.Json();
+    if (!images.ok()) co_return images.status();
+    for (const nlohmann::json& image : *images) {
+      for (const std::string& tag : Texts(At(image, "RepoTags"))) {
+        if (!DigestOfCopy(tag).empty()) to_remove_.insert(tag);
+      }
+    }
+    has_listed_ = true;
+  }
+  std::vector<std::string> removed;
+  const std::set<std::string> tags = to_remove_;
+  for (const std::string& tag : tags) {
+    if (!archives_.Has(DigestOfCopy(tag))) {
+      // Without `force`, the engine keeps an image that a container has, even a stopped one.
+      engine::Request remove = engine::Request::Delete("/images/" + engine::Escape(tag));
+      const engine::Reply reply = co_await link_.Ask(std::move(remove));
+      if (reply.ok()) removed.push_back(tag);
+      if (!reply.ok() && reply.failure != engine::Failure::kNotFound) continue;
+    }
+    to_remove_.erase(tag);
+  }
+  co_return removed;
+}
+
+}  // namespace swarm::executor_docker
