@@ -297,6 +297,9 @@ SWARM_OPTION(kSilenceTimeout, Duration, .key = "swarm.silence-timeout", .places 
 // Written by swarmd and swarmctl
 SWARM_OPTION(kDefinedIn, std::string_view, .key = "swarm.defined-in", .written = true,
     .derived = {.hidden = true}, .sentence = "the Compose file that defines the service")
+SWARM_OPTION(kProjectName, std::string_view, .key = "swarm.project-name", .written = true,
+    .derived = {.hidden = true},
+    .sentence = "the project's name, if the stack has the files' `name` instead")
 SWARM_OPTION(kRunOf, std::string_view, .key = "swarm.run-of", .written = true, .may_be_empty = true,
     .sentence = "the service from which `swarmctl run` created the job")
 SWARM_OPTION(kPreStart, std::string_view, .key = "swarm.pre-start", .places = kContainer,
