@@ -74,11 +74,11 @@ Status LabelProjectNode(Invocation& run, const MountFacts& facts,
         wanted.Set(spec.mutable_annotations()->mutable_labels(), value);
     };
     if (in_project) set_if_absent(option::kProjectNode, project_node.value_or(*machine));
-    // Keep the label swarm.machine, which ties the service to one machine, if an earlier release or
-    // `service update` has set it. A file could set it only under `deploy.labels`.
+    // The label swarm.machine goes when the file drops it, like any label. It stays only where no
+    // file gave it: for a port at 127.0.0.1, and in a stack from before projects had a node.
     const auto chosen = model::Of(old).Get(option::kMachine);
-    const bool keeps = chosen && (has_port || !service.key_places.contains("deploy.labels")) &&
-                       !(together && in_project);
+    const bool is_plain = !service.key_places.contains("deploy") && !AsksForCluster(*stack, key);
+    const bool keeps = chosen && !in_project && (has_port || is_plain);
     if (keeps || needs_machine)
       set_if_absent(option::kMachine, keeps ? *chosen : std::string_view(*machine));
   }
