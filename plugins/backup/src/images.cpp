@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <numeric>
 #include <set>
+
+#include "model/service.h"
 #include "registry/reference.h"
 #include "service/releases.h"
 #include "swarm/times.h"
@@ -84,6 +86,7 @@ Result<std::map<std::string, api::Image>> NeededImages(Job& job) {
   std::set<std::string> named;
   const auto add = [&named](const pb::ServiceSpec& spec) {
     named.insert(spec.task().container().image());
+    for (const auto& [target, copy] : model::Of(spec).MembersOf(option::kCopy)) named.insert(copy);
   };
   const ViewPtr view = job.Read();
   services::ForEachKeptSpec(*view, add);

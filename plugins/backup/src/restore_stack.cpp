@@ -234,6 +234,7 @@ class StackBuilder {
       *step.mutable_spec() = service.spec();
       SWARM_RETURN_IF_ERROR(ProvideObjects(step.mutable_spec()->mutable_task()));
       SWARM_RETURN_IF_ERROR(ProvideImage(service, step.mutable_spec()));
+      SWARM_RETURN_IF_ERROR(ProvideCopies(service));
     }
     const api::Release last = LastRelease(stack);
     for (const auto& [name, needed] : last.migration_needs()) {
@@ -318,6 +319,34 @@ class StackBuilder {
     return rollout::DigestIn(service.spec().task().container().image());
   }
 
+  // An image is available only if a ready node has it. `present` also lists the images that only
+  // lost nodes had.
+  bool IsAvailable(const api::ListImagesResponse& present, const std::string& digest) const {
+    return std::ranges::any_of(present.images(), [&](const api::Image& one) {
+      return one.digest() == digest && std::ranges::any_of(one.nodes(), [&](const auto& node) {
+               return IsReady(*job_.Read(), node);
+             });
+    });
+  }
+
+  // Loads the copies of the project's files that the service mounts.
+  Status ProvideCopies(const pb::Service& service) {
+    for (const auto& [target, copy] : model::Of(service).MembersOf(option::kCopy)) {
+      SWARM_ASSIGN_OR_RETURN(const auto present,
+                             job_.Call(api::Images::kListImages, api::ListImagesRequest()));
+      const std::string digest = rollout::DigestIn(copy);
+      if (IsAvailable(present, digest)) continue;
+      for (const std::string& id : saved_.state.images()) {
+        const Backup* found = FindById(good_, id);
+        if (found == nullptr || found->checksum() != digest) continue;
+        SWARM_RETURN_IF_ERROR(
+            RestoreImage(job_, repository_, *found).WithContext("the files at " + target));
+        break;
+      }
+    }
+    return Status::Ok();
+  }
+
   // The service gets exactly the image that it ran, because a moved tag could upgrade its data.
   Status ProvideImage(const pb::Service& service, pb::ServiceSpec* spec) {
     if (job_.shared().images == nullptr || !spec->task().has_container()) return Status::Ok();
@@ -326,21 +355,12 @@ class StackBuilder {
     SWARM_ASSIGN_OR_RETURN(const auto present,
                            job_.Call(api::Images::kListImages, api::ListImagesRequest()));
     std::string tagged = rollout::DigestsOfTags(present).by_tag[image];
-    // An image is available only if a ready node has it. `present` also lists the images that only
-    // lost nodes had.
-    const auto is_available = [&](const std::string& wanted) {
-      return std::ranges::any_of(present.images(), [&](const api::Image& one) {
-        return one.digest() == wanted && std::ranges::any_of(one.nodes(), [&](const auto& node) {
-                 return IsReady(*job_.Read(), node);
-               });
-      });
-    };
     for (const std::string& id : saved_.state.images()) {
       const Backup* found = FindById(good_, id);
       if (found == nullptr ||
           (digest.empty() ? rollout::FamiliarImage(found->name()) != image
                           : found->checksum() != digest) ||
-          is_available(found->checksum()))
+          IsAvailable(present, found->checksum()))
         continue;
       Backup loaded = *found;
       // Restore the tag only if it means no other image, because other services may follow it.

@@ -14,6 +14,8 @@
 #include "catalog.h"
 #include "conditions/faults.h"
 #include "directory.h"
+#include "images/project_copy.h"
+#include "model/service.h"
 #include "pin_keeper.h"
 #include "pin_rules.h"
 #include "prefetcher.h"
@@ -35,6 +37,7 @@ namespace {
 constexpr Duration kWarmUp = std::chrono::seconds(20);
 // A worker's reports make a manager ask a registry at most this often for one name.
 constexpr Duration kPullInterval = std::chrono::seconds(10);
+constexpr Duration kCopySweepInterval = std::chrono::minutes(30);
 constexpr Duration kPublishPoll = std::chrono::milliseconds(20);
 constexpr std::size_t kWorkersToTry = 4;
 // This many records fit into one transaction.
@@ -136,6 +139,7 @@ class CacheService final : public ComponentLogic {
     for (const std::string& manager : std::exchange(not_recovered_, {})) OrderKeep(manager);
     if (std::exchange(pins_changed_, false) && FindDisplaced() != displaced_) ReloadCatalog();
     FreeDiskSpace();
+    RemoveUnusedCopies();
     tick_ = context_.loop().After(kHeartbeatInterval, [this] { Tick(); });
   }
 
@@ -153,6 +157,14 @@ class CacheService final : public ComponentLogic {
     if (removal.withdrawn.empty()) return;
     context_.logger().Warn("removing an old loaded image, because a manager is short of disk space",
                            {{"image", removal.withdrawn.front()}});
+    ExecuteRemoval(std::move(removal), [](const Result<Payload>&) {});
+  }
+
+  void RemoveUnusedCopies() {
+    if (context_.SteadyNow() < next_copy_sweep_) return;
+    next_copy_sweep_ = context_.SteadyNow() + kCopySweepInterval;
+    Removal removal = PlanUnusedCopies(catalog_, directory_, *context_.Read(), &unused_copies_);
+    if (removal.withdrawn.empty() && removal.orders.empty()) return;
     ExecuteRemoval(std::move(removal), [](const Result<Payload>&) {});
   }
 
@@ -292,10 +304,13 @@ class CacheService final : public ComponentLogic {
   Result<std::string> Authorize(const CallContext& call, const api::WantedImage& wanted) const {
     const ViewPtr view = context_.Read();
     if (IsManager(call, *view)) return images::FullName(wanted.image());
-    std::string_view id = wanted.task_id();
+    std::string_view id = images::TaskOfLease(wanted.task_id());
     const bool prefetch = id.starts_with(images::kPrefetchPrefix);
     if (prefetch) id.remove_prefix(images::kPrefetchPrefix.size());
     if (const TaskPtr task = view->GetTask(id); task && task->node_id == call.caller()->node_id) {
+      for (const auto& [target, copy] : model::Of(*task).MembersOf(option::kCopy)) {
+        if (copy == wanted.image()) return images::FullName(copy);
+      }
       const std::string& image = task->spec->container().image();
       const bool is_pinned =
           !prefetch && wanted.image() != image &&
@@ -407,7 +422,7 @@ class CacheService final : public ComponentLogic {
     const ViewPtr view = context_.Read();
     api::CheckLeasesResponse response;
     for (const std::string& id : request.task_ids()) {
-      const TaskPtr task = view->GetTask(id);
+      const TaskPtr task = view->GetTask(images::TaskOfLease(id));
       if (!task || task->node_id != call.caller()->node_id) response.add_gone(id);
     }
     reply(Payload::Of(std::move(response)));
@@ -611,6 +626,8 @@ class CacheService final : public ComponentLogic {
   std::optional<SteadyTime> last_resolved_;
   std::vector<Publication> publications_;
   std::unique_ptr<Timer> publish_poll_;
+  std::set<std::string> unused_copies_;  // digests; see PlanUnusedCopies
+  SteadyTime next_copy_sweep_;
   std::unique_ptr<Timer> tick_;
   Handlers handlers_;
 };

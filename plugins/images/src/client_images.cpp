@@ -32,6 +32,8 @@ void ClientImages::Start(Function<void(Status)> done) noexcept {
 
 std::vector<images::ImageInfo> ClientImages::List() const noexcept {
   std::vector<images::ImageInfo> all = node_.store().List();
+  // Whoever may inspect images could otherwise learn about the files of any project.
+  std::erase_if(all, [](const images::ImageInfo& info) { return !info.files_digest.empty(); });
   const std::vector<std::string> listed = node_.store().Leases();
   const std::set<std::string> leases(listed.begin(), listed.end());
   std::map<std::string, std::size_t> copies;  // by manifest

@@ -28,6 +28,7 @@ api::Image ToImage(const images::ImageInfo& info) {
   constexpr std::int64_t kYear2200 = 7'258'118'400;
   const std::int64_t created = out.created_at().seconds();
   if (created <= 0 || created > kYear2200) out.clear_created_at();
+  out.set_files_digest(info.files_digest);
   // The image's volumes are needed only for a warning, so drop them if they would make the report
   // too large.
   out.mutable_volumes()->Assign(info.volumes.begin(), info.volumes.end());

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "model/service.h"
 #include "service/image_pins.h"
 #include "service/releases.h"
 #include "swarm/times.h"
@@ -27,10 +28,13 @@ ServicesByImage ImagesOfServices(const Reader& reader, bool with_previous) {
   if (!services.ok()) return out;
   std::set<std::string> seen;
   const auto add = [&](const pb::ServiceSpec& spec) {
-    const std::string& image = spec.task().container().image();
-    if (!seen.insert(image).second) return;
-    const auto name = images::FullName(image);
-    if (name.ok()) out[UseKey(*name)] = spec.annotations().name();
+    const auto add_image = [&](const std::string& image) {
+      if (!seen.insert(image).second) return;
+      const auto name = images::FullName(image);
+      if (name.ok()) out[UseKey(*name)] = spec.annotations().name();
+    };
+    add_image(spec.task().container().image());
+    for (const auto& [target, copy] : model::Of(spec).MembersOf(option::kCopy)) add_image(copy);
   };
   for (const auto& service : *services) {
     add(service->spec());
@@ -170,6 +174,24 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
   return out;
 }
 
+Removal PlanUnusedCopies(const Catalog& catalog, const Directory& directory, const Reader& reader,
+                         std::set<std::string>* unused) {
+  std::vector<api::Image> copies = ListAll(catalog, directory);
+  std::erase_if(copies, [](const api::Image& image) { return image.files_digest().empty(); });
+  const std::set<std::string> before = std::exchange(*unused, {});
+  Removal out;
+  if (copies.empty()) return out;
+  const ServicesByImage services = ImagesOfServices(reader, true);
+  for (const api::Image& image : copies) {
+    if (ServiceWith(services, image) != nullptr) continue;
+    unused->insert(image.digest());
+    if (!before.contains(image.digest())) continue;
+    if (IsInCatalog(catalog, image)) out.withdrawn.push_back(image.name());
+    for (const std::string& node : image.nodes()) OrderRemoval(node, image, &out);
+  }
+  return out;
+}
+
 Removal PlanOldestTag(const Catalog& catalog, const Directory& directory, const Reader& reader) {
   const ServicesByImage services = ImagesOfServices(reader, true);
   std::vector<api::Image> all = ListAll(catalog, directory);
@@ -178,7 +200,8 @@ Removal PlanOldestTag(const Catalog& catalog, const Directory& directory, const 
   std::set<std::string> superseded;
   const api::Image* oldest = nullptr;
   for (const api::Image& image : all) {
-    if (!IsInCatalog(catalog, image)) continue;
+    // A copy may be about to be deployed, whatever the other copies of its stack are.
+    if (!IsInCatalog(catalog, image) || !image.files_digest().empty()) continue;
     const std::string repository = image.name().substr(0, image.name().rfind(':'));
     if (ServiceWith(services, image) != nullptr) {
       superseded.insert(repository);

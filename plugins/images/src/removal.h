@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,12 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
 
 // Returns the full names of the images of a node's tasks, each with one task that uses it.
 std::map<std::string, TaskPtr> ImagesOfTasks(const std::string& node, const Reader& reader);
+
+// Plans to remove the copies of projects' files that no service or kept release needs, and that
+// were in `unused` already. A deployment needs that delay between loading and using a copy.
+// Updates `unused`.
+Removal PlanUnusedCopies(const Catalog& catalog, const Directory& directory, const Reader& reader,
+                         std::set<std::string>* unused);
 
 // Plans to remove the oldest tag in the catalog (the images that were loaded from archives) that no
 // service or retained release needs. It considers a tag only if a newer tag of the same repository

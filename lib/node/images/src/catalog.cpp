@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "images/project_copy.h"
 #include "registry/reference.h"
 
 namespace swarm::images {
@@ -219,6 +220,9 @@ ImageInfo Catalog::Describe(const Entry& entry, const std::string& full_name, co
   out.named_at = name.named_at;
   out.created = image.configuration.created;
   out.volumes = image.configuration.container.volumes;
+  const auto& labels = image.configuration.container.labels;
+  if (const auto found = labels.find(kCopyDigestLabel); found != labels.end())
+    out.files_digest = Printable(found->second, 80);
   out.last_used = entry.last_used;
   out.tasks = entry.tasks;
   return out;

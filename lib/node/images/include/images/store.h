@@ -61,6 +61,8 @@ struct ImageInfo {
   std::vector<std::string> platforms;
   // The entries of `platforms` that come from earlier archives. Only Import sets this.
   std::vector<std::string> kept_platforms;
+  // Only a copy of a project's files has this digest of their content: see project_copy.h.
+  std::string files_digest = {};
 };
 
 // The image that a name refers to on another node. The fields are as in ImageInfo.
