@@ -6,5 +6,5 @@ swarm_add_plugin(scheduler
 swarm_add_test(scheduler_test LABEL unit
   SOURCES tests/filters_test.cpp tests/node_order_test.cpp tests/placement_test.cpp
           tests/plugin_filters_test.cpp tests/resources_test.cpp tests/scheduler_test.cpp
-          tests/sidecars_test.cpp tests/strategies_test.cpp tests/volumes_test.cpp
+          tests/sidecars_test.cpp tests/strategies_test.cpp tests/successors_test.cpp tests/volumes_test.cpp
   LINK scheduler_lib scheduler_descriptor swarm_fakes)

@@ -158,11 +158,11 @@ TEST(ConvergenceTest, SaysWhyATaskIsNotStartedAgain) {
             "not start it again)");
 }
 
-TEST(ConvergenceTest, AnUnhealthyTaskGetsTimeToRecover) {
+TEST(ConvergenceTest, ATaskThatWasNeverHealthyGetsTheWholeTime) {
   const auto seen = Seen(kTwo, {kFirstRuns, R"(id: "2" slot: 2 node_id: "n" desired_state: RUNNING
       status { state: STARTING err: "unhealthy since its start" })"});
   EXPECT_EQ(FailureOf(seen), "");
-  EXPECT_EQ(After(std::chrono::seconds(15), seen).failure(), "web.2: unhealthy since its start");
+  EXPECT_EQ(After(std::chrono::hours(1), seen).failure(), "");
 }
 
 TEST(ConvergenceTest, ACrashLoopWhoseTasksRunNowConvergesWithANote) {

@@ -30,6 +30,7 @@ TEST(LabelRightsTest, FollowFromTheDeclarations) {
       {"FF---",
        "swarm.executor swarm.privileged swarm.devices swarm.gpus swarm.docker-socket "
        "swarm.publish-address swarm.network-mode swarm.may-complete swarm.may-start-unhealthy "
+       "swarm.run-once swarm.await-ports swarm.stop-first-with-data "
        "swarm.check-ports swarm.domain swarm.domain.password swarm.domain.header.x-a "
        "swarm.domain.misspelt swarm.volumes swarm.volumes.near swarm.machine swarm.project-node "
        "swarm.backup swarm.backup.schedule swarm.backup.keep swarm.backup.max-pause "

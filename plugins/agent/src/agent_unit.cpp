@@ -1,5 +1,7 @@
 #include "agent_unit.h"
 
+#include <unistd.h>
+
 #include <utility>
 
 #include "core.h"
@@ -58,7 +60,8 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
       keeps_output
           ? std::make_unique<OutputArchive>(context, parameters.state_dir + "/output", loop_)
           : nullptr,
-      own_machine_ ? std::make_shared<ManagerSearch>(context, parameters, *gateway) : nullptr});
+      own_machine_ ? std::make_shared<ManagerSearch>(context, parameters, *gateway) : nullptr,
+ own_machine_ && geteuid() == 0 ? context.Find<images::Images>() : nullptr});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

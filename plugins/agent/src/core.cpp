@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/strings.h"
 #include "conditions/node_report.h"
 #include "conditions/node_status.h"
 #include "model/service.h"
@@ -96,7 +97,7 @@ void Core::Start(Function<void(Status)> done) {
                     parts_.observer,
                     ReadProc(parts_.runtime.files(), "sys/kernel/random/boot_id"),
                     parts_.own_tasks,
-                    parts_.archive.get()});
+                    parts_.archive.get(), parts_.images});
   volume_calls_ = std::make_unique<VolumeCalls>(
       parts_.weak_loop.lock(), parts_.log, VolumeStoresOf(p.executors), volume_users, *worker_);
   const LogSubscriptions::Parts log_parts{parts_.loop,    parts_.weak_loop, parts_.log,
@@ -226,7 +227,9 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
   if (description->has_engine()) {
     using conditions::NodeFact;
     conditions::Set(NodeFact::kExecutors, NamesOf(p.executors), description);
-    conditions::Set(NodeFact::kFeatures, model::KnownFeatures(), description);
+    std::vector<std::string> features = base::Split(model::KnownFeatures(), ',');
+    if (parts_.images == nullptr) std::erase(features, option::kCopy.key);
+    conditions::Set(NodeFact::kFeatures, base::Join(features, ","), description);
     conditions::Set(NodeFact::kRelease, kSdkVersion, description);
     if (parts_.plugins != nullptr) {
       conditions::Set(NodeFact::kPlugins, plugin_list::LabelOf(*parts_.plugins, kSdkVersion),

@@ -273,7 +273,8 @@ void Worker::Assign(const pb::Task& task) {
 
 bool Worker::GetsSlotVolumes(const pb::Task& task, const std::string& executor) const {
   const model::Workload service = model::Of(task);
-  if (task.service_id().empty() || service.IsJob() || service.IsDisposable()) return false;
+  const bool is_temporary = service.IsJob() && !service.Value(option::kLendsVolumes);
+  if (task.service_id().empty() || is_temporary || service.IsDisposable()) return false;
   return std::ranges::count(VolumeStoresOf(parts_.executors), executor, &NamedStore::executor) > 0;
 }
 
@@ -313,6 +314,9 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
   pb::TaskState desired = task.desired_state();
   const pb::TaskStatus before = entry->status;
   pb::TaskStatus status = before;
+  // The steps must see the mounts as they were written, also after a restart of the task.
+  entry->copies = nullptr;
+  entry->lent = nullptr;
   auto controller = MakeController(*entry, &task);
   if (controller.ok()) {
     ApplyResolved(&status);
@@ -332,6 +336,10 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
   }
   const bool stray = !HasExecutor(parts_.executors, entry->executor);
   entry->reboot = std::make_shared<RebootStep>();
+  entry->lent = MakeLentVolumes(*entry, task);
+  entry->copies = ProjectCopies::For(
+      task, {scope_, parts_.images, VolumeStoresOf(parts_.executors), entry->executor,
+                       std::bind_front(&Worker::ReviewTask, this, id)});
   TaskSteps steps = MakeSteps(*entry, task);
   if (!IsTerminal(status.state())) {
     const TaskStep::Circumstances circumstances{.executor = entry->executor,
@@ -429,7 +437,9 @@ Status Worker::Localize(const Entry& entry, pb::Task* task) const {
     mount->set_source(parts_.volumes->PathOf(volume_id));
   }
   if (entry.slot_volumes != SlotVolumes::kNo) conditions::Set(entry.slot_volumes, task);
+  if (entry.lent) entry.lent->Apply(task);
   sharing_->Apply(task);
+  if (entry.copies) entry.copies->Apply(task);
   namespaces_->Apply(task);
   return {};
 }

@@ -16,9 +16,11 @@
 #include "data_guard.h"
 #include "dependencies.h"
 #include "executor_choice.h"
+#include "lent_volumes.h"
 #include "log_tasks.h"
 #include "options.h"
 #include "own_tasks_unit.h"
+#include "project_copies.h"
 #include "reboot_step.h"
 #include "restart_rules.h"
 #include "shared_namespaces.h"
@@ -66,6 +68,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::string boot_id;  // empty: not known
     OwnTasksUnit* own_tasks = nullptr;
     OutputArchive* archive = nullptr;
+    images::Images* images = nullptr;
   };
   explicit Worker(Parts parts);
 
@@ -124,6 +127,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     pb::TaskStatus status;
     std::shared_ptr<TaskRunner> runner;  // null: no controller could be made
     std::shared_ptr<RebootStep> reboot;  // one of the runner's steps
+    std::shared_ptr<ProjectCopies> copies;  // another one, or null
+    std::shared_ptr<LentVolumes> lent;  // another, or null
     std::string container_id;            // of an attachment
     bool lacks_login = false;            // it is from the task log, which keeps no logins
     conditions::SlotVolumes slot_volumes = conditions::SlotVolumes::kNo;
@@ -159,6 +164,10 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   // Returns null if the task has no hooks.
   std::shared_ptr<TaskStep> MakeHooks(const Entry& entry, const pb::Task& task);
   std::shared_ptr<SharedNamespaces> MakeSharedNamespaces();
+  // Returns null if the task mounts no volumes of other services.
+  std::shared_ptr<LentVolumes> MakeLentVolumes(const Entry& entry, const pb::Task& task);
+  std::vector<LentVolumes::LenderTask> LenderTasksOf(const std::string& service) const;
+  void OnVolumesLent(const std::string& id, bool changed);
   void EndInSteps(const std::string& id);
   Status CheckLogin(const std::string& id, bool starts) const;
   Status CheckAttachable(const std::string& id, bool starts) const;

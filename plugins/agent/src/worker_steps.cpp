@@ -66,12 +66,15 @@ TaskSteps Worker::MakeSteps(const Entry& entry, const pb::Task& task) {
       condition(&Worker::CheckLogin),
       condition(&Worker::CheckRestartIsStored),
       condition(&Worker::CheckAttachable),
+      entry.lent,  // the volumes of its `volumes_from` exist
       parts_.volume_users,  // no operation, such as an import, has locked its local volumes
       sharing_,             // it is known which executor has each of its local volumes
       parts_.volumes,       // its cluster volumes are mounted
       slots_,               // the earlier tasks of its slot have ended
       namespaces_,          // it is known whose namespaces it enters
       guard_,               // the last Check, because a task that passes it counts as a writer
+      // An exception: it may create a volume, which must not hide from the guard that data is lost.
+      entry.copies,
       std::make_shared<HealthPause>(parts_.clock),
       MakeHooks(entry, task),
       // Only the process of a task on this node's networks is known to be on this machine.
@@ -113,6 +116,47 @@ std::shared_ptr<SharedNamespaces> Worker::MakeSharedNamespaces() {
   return std::make_shared<SharedNamespaces>(
       SharedNamespaces::Parts{parts_.loop, parts_.files, parts_.networks, runner_of,
                               std::bind_front(&Worker::ReviewTask, this)});
+}
+
+std::shared_ptr<LentVolumes> Worker::MakeLentVolumes(const Entry& entry, const pb::Task& task) {
+  if (!model::Borrows(model::Of(task))) return nullptr;
+  return std::make_shared<LentVolumes>(
+      LentVolumes::Parts{scope_, VolumeStoresOf(parts_.executors), entry.executor,
+                         std::bind_front(&Worker::LenderTasksOf, this),
+                         std::bind_front(&Worker::OnVolumesLent, this, task.id())},
+      task);
+}
+
+std::vector<LentVolumes::LenderTask> Worker::LenderTasksOf(const std::string& service) const {
+  std::vector<LentVolumes::LenderTask> out;
+  for (const auto& [id, entry] : tasks_) {
+    // Parsing all tasks would be slow.
+    if (!entry.data->contains(service)) continue;
+    pb::Task task = entry.Parse();
+    if (task.service_annotations().name() != service) continue;
+    const pb::TaskState state = entry.status.state();
+    bool has_container = state == pb::RUNNING || state == pb::COMPLETE ||
+                         (IsTerminal(state) && !entry.status.container().container_id().empty());
+    if (state == pb::STARTING && entry.runner) {
+      const auto container = entry.runner->controller()->ContainerStatus();
+      has_container = container && container->pid() != 0;
+    }
+    out.push_back({std::move(task), has_container});
+  }
+  return out;
+}
+
+void Worker::OnVolumesLent(const std::string& id, bool changed) {
+  const auto found = tasks_.find(id);
+  if (changed && found != tasks_.end()) {
+    // Backups, imports and removals must know that the task uses these volumes too.
+    pb::Task task = found->second.Parse();
+    (void)Localize(found->second, &task);
+    (void)parts_.volume_users->End(id);
+    parts_.volume_users->Add(task, {.executor = found->second.executor,
+                                    .prepared = found->second.status.state() >= pb::READY});
+  }
+  ReviewTask(id, changed);
 }
 
 const TaskSteps& Worker::StepsOf(const std::string& id) const {

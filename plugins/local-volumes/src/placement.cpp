@@ -9,6 +9,7 @@
 
 #include "backup/records.h"
 #include "base/strings.h"
+#include "borrowers.h"
 #include "claims.h"
 #include "conditions/task_status.h"
 #include "files.h"
@@ -482,7 +483,9 @@ std::string WaitingText(const Reader& store, const Copy& copy) {
          " (" + CommandFor("forget", copy) + ")";
 }
 
-Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cache) {
+namespace {
+
+Affinity AffinityToOwnVolumes(const Task& task, const Reader& store, TieCache& cache) {
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
   if (!service || !task.spec->has_container()) return {};
   Copies own = store.Count(Table::kResource) == 0 ? Copies() : OwnCopies(store, task);
@@ -536,6 +539,12 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   if (delay && HasAvailableNode(store, out)) return *delay;
   out.expires = !ties->probes.empty() || ((needs_ties || may_be_left) && out.required);
   return out;
+}
+
+}  // namespace
+
+Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cache) {
+  return WithLenders(AffinityToOwnVolumes(task, store, cache), task, store);
 }
 
 Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reader& store,

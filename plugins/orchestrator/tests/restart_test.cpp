@@ -1,5 +1,8 @@
 #include <gtest/gtest.h>
 
+#include "conditions/task_notes.h"
+#include "conditions/task_status.h"
+#include "model/options.h"
 #include "orchestrator_world.h"
 
 namespace swarm::orchestrator {
@@ -314,6 +317,47 @@ TEST(MayCompleteTest, ATaskThatEndsWithZeroRunsOnceForEachVersion) {
   world.UpdateService("setup",
                       [](pb::ServiceSpec& spec) { spec.mutable_annotations()->clear_labels(); });
   EXPECT_EQ(world.Wanted("setup").size(), 1U);
+}
+
+TEST(MayCompleteTest, AServiceThatRunsOnceIsRestartedOnlyIfItsCommandHasNotExited) {
+  World world;
+  world.AddNode("n1");
+  StartOrchestrator(world);
+  world.AddService("seed", 1);
+  world.UpdateService("seed", [](pb::ServiceSpec& spec) {
+    option::kRunOnce.Set(spec.mutable_annotations()->mutable_labels(), "true");
+  });
+  const auto wanted_after = [&world](const std::string& error) {
+    world.EditTask(world.Wanted("seed").at(0)->id, [&error](Task& task) {
+      task.status.state = pb::FAILED;
+      task.status.err = error;
+    });
+    world.sim().RunFor(30s);
+    return world.Wanted("seed").size();
+  };
+  EXPECT_EQ(wanted_after("its supervisor was stopped"), 1U);
+  EXPECT_EQ(wanted_after(conditions::ExitError(1)), 0U);
+  world.Stop();
+  StartOrchestrator(world);
+  world.sim().RunFor(30s);
+  EXPECT_EQ(world.Wanted("seed").size(), 0U) << "under a new leader";
+}
+
+TEST(LastAttemptTest, TheNodeIsToldWhichTaskWillNotBeReplaced) {
+  World world;
+  world.AddNode("n1");
+  StartOrchestrator(world);
+  world.AddService("web", 1, [](pb::Service& service) {
+    pb::ServiceSpec& spec = *service.mutable_spec();
+    option::kMayStartUnhealthy.Set(spec.mutable_annotations()->mutable_labels(), "true");
+    spec.mutable_task()->mutable_restart()->set_condition(pb::RestartPolicy::ANY);
+    spec.mutable_task()->mutable_restart()->set_max_attempts(2);
+  });
+  for (const char* note : {"", "true"}) {
+    world.SetState(world.Wanted("web").at(0)->id, pb::FAILED);
+    world.sim().RunFor(30s);
+    EXPECT_EQ(conditions::NoteOf(*world.Wanted("web").at(0), conditions::SlotNote::kLastAttempt), note);
+  }
 }
 
 }  // namespace

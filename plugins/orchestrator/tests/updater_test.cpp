@@ -782,5 +782,27 @@ TEST_P(LostNodeTest, WithoutRestartsTheOtherSlotsAreStillUpdated) {
   EXPECT_GE(WithImage(std::get<1>(GetParam()) ? "image" : "new"), 1u);
 }
 
+TEST_F(UpdaterTest, ATaskThatWasNeverHealthyIsRolledBackOnlyAfterItsTime) {
+  Make(0);
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    spec.mutable_replicated()->set_replicas(1);
+    spec.mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
+    spec.mutable_update()->set_failure_action(pb::UpdateConfig::ROLLBACK);
+  });
+  const std::string old = world_.Wanted("web").at(0)->id;
+  world_.SetState(old, pb::RUNNING);
+  SetImage("new");
+  ASSERT_TRUE(world_.Until([&] { return world_.Wanted("web").size() == 2; }));
+  const std::string next = world_.Wanted("web").at(world_.Wanted("web")[0]->id == old ? 1 : 0)->id;
+  world_.EditTask(next, [](Task& task) {
+    task.status.state = pb::STARTING;
+    task.status.err = conditions::TextOf(conditions::TaskReason::kUnhealthySinceStart);
+  });
+  world_.sim().RunFor(9min);
+  EXPECT_EQ(State(), pb::UpdateStatus::UPDATING);
+  EXPECT_TRUE(Reaches(pb::UpdateStatus::ROLLBACK_COMPLETED));
+  EXPECT_EQ(world_.GetTask(old)->desired_state, pb::RUNNING);
+}
+
 }  // namespace
 }  // namespace swarm::orchestrator

@@ -84,5 +84,14 @@ TEST(PaceTest, AMoveWaitsForTheGracePeriodAndNoDurationOverflows) {
   EXPECT_EQ(PaceOf(spec).watch, std::chrono::hours(1'000'000));
 }
 
+TEST(PaceTest, OnlyAServiceWithVisitorsRunsTwiceWhenItReturnsToItsProject) {
+  pb::ServiceSpec spec;
+  spec.mutable_replicated()->set_replicas(1);
+  option::kProjectNode.Set(spec.mutable_annotations()->mutable_labels(), "n1");
+  EXPECT_FALSE(PaceOf(spec).start_first);
+  spec.mutable_endpoint()->add_ports()->set_target_port(80);
+  EXPECT_TRUE(PaceOf(spec).start_first);
+}
+
 }  // namespace
 }  // namespace swarm::rebalancer

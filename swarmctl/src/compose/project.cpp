@@ -84,7 +84,7 @@ class ProjectReader {
         SWARM_RETURN_IF_ERROR(ReadValueFiles(&service.value, scope_, &files_, &context_));
       }
     }
-    SWARM_RETURN_IF_ERROR(ReportUnsupportedKeys(&project.root, &context_));
+    SWARM_RETURN_IF_ERROR(RefuseUnsupportedKeys(&project.root));
     project.folder = scope_.folder;
     project.lookup = scope_.lookup;
     project.binds = std::move(context_.binds);

@@ -63,8 +63,8 @@ enum class Merging {
   kByPrefix,  // the identity is the text before the first : or =
 };
 
-// What a deployment does with a key: applies it, warns that it has no effect, or fails.
-enum class Fate { kApplied, kWithoutEffect, kRefused };
+// What a deployment does with a key. Only a key that cannot affect what runs may be harmless.
+enum class Fate { kApplied, kHarmless, kRefused };
 
 struct Key {
   // The dotted path from the top of the file. Names that the user chooses are left out.
@@ -74,8 +74,10 @@ struct Key {
   Merging merging = Merging::kUsual;
   // The fate also applies to all keys below this key.
   Fate fate = Fate::kApplied;
-  // Why the key has no effect or is refused, or what to write instead. May be empty.
+  // Why the key is refused, and what to write instead.
   std::string_view reason = "";
+  // The value of a refused key that asks for nothing, and is therefore accepted.
+  std::string_view neutral = "";
   // The values that a kWord allows, separated by spaces.
   std::string_view words = "";
   std::int64_t min = 0;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "manager/payloads.h"
+#include "model/networking.h"
 #include "output/words.h"
 #include "stacks/shipping.h"
 #include "swarmkit/v1/control.calls.h"
@@ -31,7 +32,18 @@ class ObjectWriter {
     if (!made.ok()) return Located(made.status(), step.where);
     const std::string& name = step.spec.annotations().name();
     ids_[PlaceholderId("network", name)] = made->network().id();
-    Say("network", name, "created");
+    Say("network", model::NameInStack(step.spec), model::IsSpare(step.spec) ? "created again" : "created");
+    return Status::Ok();
+  }
+
+  Status RemoveSpares(const std::vector<const pb::Network*>& networks) {
+    for (const pb::Network* spare : networks) {
+      pb::RemoveNetworkRequest request;
+      request.set_network_id(spare->id());
+      Status status = run_.client.Call(pb::Control::kRemoveNetwork, request).status();
+      if (IsUnanswered(status)) return status;
+      if (status.ok()) Say("network", NameOf(*spare), "removed");
+    }
     return Status::Ok();
   }
 
@@ -109,6 +121,7 @@ void RemoveObsoleteObjects(Invocation& run, const Plan& plan) {
   ObjectWriter writer(run);
   Status removed = writer.RemoveObsolete<Secrets>(plan.secrets);
   if (removed.ok()) removed = writer.RemoveObsolete<Configs>(plan.configs);
+  if (removed.ok()) removed = writer.RemoveSpares(plan.obsolete_networks);
   if (removed.ok()) return;
   run.Warn("unused secrets and configs are kept until the next deployment: " +
            OneLine(removed.message()));

@@ -137,6 +137,7 @@ Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stac
   SWARM_RETURN_IF_ERROR(FindEndedServices(client, stack.name, deploys, &out));
   out.has_unencrypted_ingress = HasUnencryptedIngress(client, stack, out);
   out.facts = ReadClusterFacts(client, false);
+  SWARM_ASSIGN_OR_RETURN(out.network_facts, ReadNetworkFacts(client, stack, out));
   return out;
 }
 

@@ -11,6 +11,7 @@
 #include "manager/client.h"
 #include "rollout/objects.h"
 #include "service/placement.h"
+#include "stacks/network_facts.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl {
@@ -21,6 +22,7 @@ inline constexpr std::uint64_t kImpossibleVersion = access::kCheckVersion;
 struct ClusterState {
   pb::ListServicesResponse services;  // all services, whether in a stack or not
   pb::ListNetworksResponse networks;
+  NetworkFacts network_facts;
   // `secrets` and `configs` are left empty if the stack cannot have any.
   std::vector<pb::Secret> secrets;
   std::vector<pb::Config> configs;

@@ -19,16 +19,19 @@ namespace {
 Result<bool> MayBeOfTheseFiles(Invocation& run, const compose::Naming& naming) {
   SWARM_ASSIGN_OR_RETURN(const auto former, ServicesOf(run.client, naming.written));
   if (!former.services().empty()) {
+    const auto is_of_these = [&naming](const pb::Service& service) {
+      return model::Of(service).Get(option::kProjectName) == naming.own;
+    };
     const auto has_known_file = [](const pb::Service& service) {
       return model::Of(service).Has(option::kDefinedIn);
     };
-    return std::ranges::none_of(former.services(), has_known_file);
+    return std::ranges::any_of(former.services(), is_of_these) ||
+           std::ranges::none_of(former.services(), has_known_file);
   }
   // `stack rm` keeps the volumes.
   const auto listed = ListLocalVolumes(run.client, {});
   if (IsUnanswered(listed.status())) return listed.status();
-  return listed.ok() &&
-         std::ranges::contains(listed->volumes(), naming.written, &LocalVolume::stack) &&
+  return listed.ok() && std::ranges::contains(listed->volumes(), naming.written, &LocalVolume::stack) &&
          !std::ranges::contains(listed->volumes(), naming.own, &LocalVolume::stack);
 }
 
@@ -64,15 +67,17 @@ Status CheckFormerName(Invocation& run, const compose::Naming& naming, convert::
   if (!was_named_otherwise && (naming.variable.empty() || naming.variable == stack->name))
     return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack->name));
-  if (was_named_otherwise && run.arguments.empty() && stored.services().empty()) {
+  if (was_named_otherwise && stack->name == naming.written) {
+    for (auto& [key, service] : stack->services)
+      option::kProjectName.Set(service.spec.mutable_annotations()->mutable_labels(), naming.own);
+  } else if (was_named_otherwise && run.arguments.empty() && stored.services().empty()) {
     SWARM_ASSIGN_OR_RETURN(const bool is_deployed, MayBeOfTheseFiles(run, naming));
     if (!is_deployed) return Status::Ok();
     return {Code::kFailedPrecondition,
-            fmt::format(
-                "the project is named {0}, but it may have been deployed as stack {1}, "
-                "whose volumes stack {0} would not get\nhint: update that stack with "
-                "`swarmctl stack deploy {1}`, or create another with `swarmctl stack deploy {0}`",
-                Escaped(naming.own), Escaped(naming.written))};
+            fmt::format("the project is named {0}, but it may have been deployed as stack {1}, "
+                        "whose volumes stack {0} would not get\nhint: update that stack with "
+                        "`swarmctl stack deploy {1}`, or create another with `swarmctl stack deploy {0}`",
+                        Escaped(naming.own), Escaped(naming.written))};
   }
   return CheckVolumesKeepTheirNames(naming, *stack, stored);
 }

@@ -141,15 +141,20 @@ class PayloadPlanner {
                std::string(Kind::kWord) + ":" + name);
   }
 
-  bool HasContent(const Object& stored, const std::string& data) const {
-    return kIsSecret ? same_secrets_.contains(stored.id()) : stored.spec().data() == data;
+  // The drivers count as content, because they decide what a task reads.
+  bool HasContent(const Object& stored, Spec wanted) const {
+    if (kIsSecret ? !same_secrets_.contains(stored.id()) : stored.spec().data() != wanted.data())
+      return false;
+    *wanted.mutable_annotations() = stored.spec().annotations();
+    wanted.set_data(stored.spec().data());
+    return DiffMessages(stored.spec(), wanted).empty();
   }
 
   void AddOwn(const std::string& where, const std::string& key, const convert::StackFile& file,
               const std::vector<Object>& versions, PayloadPlan<Object, Spec>* out) {
     auto writes = services::WritesToDeploy(versions, SpecFor(file), now_);
     auto& write = *std::ranges::find_if(writes, [&](const auto& one) {
-      return one.existing == nullptr || HasContent(*one.existing, file.data);
+      return one.existing == nullptr || HasContent(*one.existing, one.spec);
     });
     const std::string name = write.spec.annotations().name();
     if (write.existing != nullptr) {
@@ -178,24 +183,14 @@ class PayloadPlanner {
     out->writes.push_back({where, nullptr, std::move(write.spec)});
   }
 
-  // Returns whether the labels differ. Warns of other differences, because only labels can be
-  // updated.
-  bool NeedsLabels(const std::string& where, const Object& stored, Spec wanted) {
+  bool NeedsLabels(const std::string& where, const Object& stored, const Spec& wanted) {
     if (model::StackOf(stored) != stack_) {
       Warn(where, NameOf(stored),
            absl::StrCat("belongs to ", OwnerText(stored),
                         ", and is used as it is; mark it with `external: true`"));
       return false;
     }
-    const bool relabel = !DiffMessages(stored.spec().annotations(), wanted.annotations()).empty();
-    *wanted.mutable_annotations() = stored.spec().annotations();
-    wanted.set_data(stored.spec().data());
-    if (const auto changes = DiffMessages(stored.spec(), wanted); !changes.empty()) {
-      Warn(where, NameOf(stored),
-           absl::StrCat("stays as it is, because only its labels can be changed (",
-                        ChangesText(changes), "); give it another `name`"));
-    }
-    return relabel;
+    return !DiffMessages(stored.spec().annotations(), wanted.annotations()).empty();
   }
 
   const std::string& stack_;

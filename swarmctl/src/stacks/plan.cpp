@@ -8,7 +8,6 @@
 
 #include "cli/flags.h"
 #include "constraint/needs.h"
-#include "constraint/nodes.h"
 #include "model/service.h"
 #include "output/words.h"
 #include "registry/reference.h"
@@ -18,6 +17,7 @@
 #include "service/validation.h"
 #include "service/warnings.h"
 #include "stacks/deleted_services.h"
+#include "stacks/network_planner.h"
 #include "stacks/obstacles.h"
 #include "stacks/payload_planner.h"
 #include "wait/convergence.h"
@@ -41,10 +41,9 @@ void SpareUnchangedJob(const std::string& stack, ServiceStep* step) {
   if (without.action == Action::kNone) step->spec = std::move(without.spec);
 }
 
-// Returns the options with which a node creates the volume, without the per-mount options.
+// Returns the options that decide where a volume's files are.
 pb::Mount::VolumeOptions CreationOptions(const pb::Mount::VolumeOptions& all) {
   pb::Mount::VolumeOptions out;
-  *out.mutable_labels() = all.labels();
   *out.mutable_driver_config() = all.driver_config();
   if (out.driver_config().name().empty()) out.mutable_driver_config()->set_name("local");
   return out;
@@ -113,11 +112,12 @@ class Planner {
   }
 
   Plan Make() && {
-    PlanNetworks();
+    networks_.PlanNetworks();
     for (const auto& [key, file] : stack_.secrets) secrets_.Add(key, file, &plan_.secrets);
     for (const auto& [key, file] : stack_.configs) configs_.Add(key, file, &plan_.configs);
-    WarnOfVolumes();
+    CheckVolumes();
     PlanServices();
+    networks_.Finish();
     RepeatMigrations();
     AskForNewestImages();
     PlanPorts(state_.services.services(), &plan_);
@@ -131,7 +131,7 @@ class Planner {
 
   Plan CompleteRollback(rollout::ServicePlan services) && {
     static_cast<rollout::ServicePlan&>(plan_) = std::move(services);
-    PlanNetworks();
+    networks_.PlanNetworks();
     for (ServiceStep& step : plan_.services) {
       if (step.action == Action::kNone) HandleUnchangedService(&step);
       convert::StackService service;
@@ -157,100 +157,9 @@ class Planner {
     plan_.warnings.push_back(absl::StrCat(where, ": ", text));
   }
 
-  void PlanNetworks() {
-    // Managers compare names without regard to case.
-    std::map<std::string, const pb::Network*> stored;
-    for (const pb::Network& network : state_.networks.networks()) {
-      stored[ToLower(NameOf(network))] = &network;
-      names_[network.id()] = NameOf(network);
-      facts_.network_drivers[network.id()] = constraint::DriverOf(network);
-    }
-    for (const auto& [key, network] : stack_.networks) {
-      const std::string& name = network.spec.annotations().name();
-      const std::string where = absl::StrCat(network.place, ": networks.", key);
-      const auto found = stored.find(ToLower(name));
-      if (found != stored.end()) {
-        network_ids_[name] = found->second->id();
-        if (!network.external)
-          CompareNetwork(where, *found->second, ForCluster(where, network.spec));
-      } else if (network.external) {
-        Refuse(where, absl::StrCat("network ", name,
-                                   " is external and does not exist; create it first. If it "
-                                   "exists, a deployer needs the permission network:",
-                                   name));
-      }
-    }
-    for (const auto& [key, network] : stack_.networks) {
-      if (network.external || network_ids_.contains(network.spec.annotations().name())) continue;
-      const std::string where = absl::StrCat(network.place, ": networks.", key);
-      AddNetwork(where, ForCluster(where, network.spec));
-    }
-  }
-
-  // Turns a bridge network into an overlay network. Under Compose, a bridge network connects all
-  // its services, and across nodes only an overlay does that. If no node supports overlays, this
-  // function keeps the driver and warns.
-  pb::NetworkSpec ForCluster(const std::string& where, pb::NetworkSpec spec) {
-    if (spec.driver_config().name() != "bridge") return spec;
-    const auto lacks_overlay = [](const pb::Node& node) {
-      return node.has_description() && !constraint::HasPlugin(node, "Network", "overlay");
-    };
-    if (!facts_.nodes.empty() && std::ranges::all_of(facts_.nodes, lacks_overlay)) {
-      Warn(where,
-           "the driver bridge connects containers only within one Docker Engine, and does not work "
-           "with the executor oci; use overlay");
-      return spec;
-    }
-    spec.mutable_driver_config()->set_name("overlay");
-    auto& options = *spec.mutable_driver_config()->mutable_options();
-    std::set<std::string> dropped;
-    for (const auto& option : options) {
-      if (option.first.starts_with("com.docker.network.bridge.")) dropped.insert(option.first);
-    }
-    for (const std::string& name : dropped) {
-      options.erase(name);
-      Warn(where, name + " has no effect, because the network is an overlay in a cluster");
-    }
-    return spec;
-  }
-
-  void AddNetwork(const std::string& where, const pb::NetworkSpec& spec) {
-    const std::string& name = spec.annotations().name();
-    pb::Network network;
-    *network.mutable_spec() = spec;
-    const std::string id = PlaceholderId("network", name);
-    const std::string driver = constraint::DriverOf(network);
-    network_ids_[name] = id;
-    names_[id] = name;
-    facts_.network_drivers[id] = driver;
-    // A manager that is a Docker Engine accepts the drivers that engines have as plugins.
-    const auto has_driver = [&driver](const pb::Node& node) {
-      return constraint::HasPlugin(node, "Network", driver);
-    };
-    if (std::ranges::any_of(facts_.nodes, has_driver))
-      network.mutable_spec()->clear_driver_config();
-    if (spec.has_ipam()) network.mutable_spec()->mutable_ipam()->clear_driver();
-    if (const Status bad = services::CheckNetworkSpec(network.spec()); !bad.ok()) {
-      Refuse(where, absl::StrCat("network ", name, ": ", bad.message()));
-    }
-    plan_.networks.push_back({where, spec});
-  }
-
-  void CompareNetwork(const std::string& where, const pb::Network& stored,
-                      const pb::NetworkSpec& wanted) {
-    if (model::StackOf(stored) != stack_.name) {
-      return Warn(where, absl::StrCat("network ", NameOf(stored), " belongs to ", OwnerText(stored),
-                                      ", and is used as it is; mark it with `external: true`"));
-    }
-    const auto changes = rollout::DiffNetworks(stored.spec(), wanted);
-    if (changes.empty()) return;
-    Warn(where,
-         absl::StrCat("network ", NameOf(stored), " stays as it is, because a network cannot ",
-                      "be changed (", ChangesText(changes), "); give it another `name`, or ",
-                      "remove the stack and deploy it again"));
-  }
-
-  void WarnOfVolumes() {
+  // A volume keeps the driver and the options with which it was created. Compose would offer to
+  // delete its data.
+  void CheckVolumes() {
     std::map<std::string, const pb::Mount*> stored;
     for (const pb::Service& service : state_.services.services()) {
       if (model::StackOf(service) != stack_.name) continue;
@@ -264,12 +173,9 @@ class Planner {
       const auto changes = DiffMessages(CreationOptions(mount->second->volume_options()),
                                         CreationOptions(volume.options));
       if (changes.empty()) continue;
-      Warn(
-          absl::StrCat(volume.place, ": volumes.", key),
-          absl::StrCat("the options of volume ", volume.name, " change (", ChangesText(changes),
-                       "); a Docker Engine that has the volume ignores that, and the executor oci "
-                       "mounts it with the new `driver_opts`; give it another `name` to get a new, "
-                       "empty one"));
+      Refuse(absl::StrCat(volume.place, ": volumes.", key),
+             absl::StrCat("the options of volume ", volume.name, " cannot change (", ChangesText(changes),
+                          "); give it another `name` to get a new volume with these options. The old volume keeps its data"));
     }
   }
 
@@ -324,10 +230,7 @@ class Planner {
   // the files.
   void Link(const std::string& key, ServiceStep* step) {
     pb::ServiceSpec& spec = step->spec;
-    for (auto& use : *spec.mutable_task()->mutable_networks()) {
-      const auto id = network_ids_.find(use.target());
-      if (id != network_ids_.end()) use.set_target(id->second);
-    }
+    networks_.Link(step);
     secrets_.Link(&spec);
     configs_.Link(&spec);
     // The user did not ask for the default network, and no other service is on it. So it must not
@@ -541,10 +444,9 @@ class Planner {
   Plan plan_;
   PayloadPlanner<Secrets> secrets_;
   PayloadPlanner<Configs> configs_;
-  // The IDs of the stack's networks, by name.
-  std::map<std::string, std::string> network_ids_;
   // The names of networks and nodes, by ID.
   std::map<std::string, std::string> names_;
+  NetworkPlanner networks_{stack_, state_, &facts_, &names_, &plan_};
 };
 
 }  // namespace

@@ -50,6 +50,8 @@ struct NetworkStep {
 
 struct Plan : rollout::ServicePlan {
   std::vector<NetworkStep> networks;  // the networks to create
+  // Spare versions of networks, which no service will use or can roll back to.
+  std::vector<const pb::Network*> obsolete_networks;
   PayloadPlan<pb::Secret, pb::SecretSpec> secrets;
   PayloadPlan<pb::Config, pb::ConfigSpec> configs;
   std::vector<std::string> notes;              // information for the user, not warnings

@@ -4,6 +4,7 @@
 
 #include "changes/compose_terms.h"
 #include "manager/payloads.h"
+#include "model/networking.h"
 #include "output/output.h"
 #include "rollout/plan_text.h"
 #include "stacks/shipping.h"
@@ -45,7 +46,7 @@ class PlanPrinter {
 std::string PlanText(const Plan& plan, const std::set<std::string>& to_build) {
   PlanPrinter out;
   for (const NetworkStep& network : plan.networks) {
-    out.Line("network", network.spec.annotations().name(), "would be created");
+    out.Line("network", model::NameInStack(network.spec), model::IsSpare(network.spec) ? "would be created again" : "would be created");
   }
   out.Writes<Secrets>(plan.secrets);
   out.Writes<Configs>(plan.configs);
@@ -56,6 +57,7 @@ std::string PlanText(const Plan& plan, const std::set<std::string>& to_build) {
   }
   for (const auto* old : plan.configs.obsolete)
     out.Line("config", NameOf(*old), "would be removed");
+  for (const pb::Network* spare : plan.obsolete_networks) out.Line("network", NameOf(*spare), "would be removed");
   return out.text();
 }
 

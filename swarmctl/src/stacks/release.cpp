@@ -194,7 +194,7 @@ Status ReleaseRun::End(Release::State outcome) {
 }
 
 Status KeepPayloadsOfReleases(Client& client, Plan* plan) {
-  if (plan->secrets.obsolete.empty() && plan->configs.obsolete.empty()) return Status::Ok();
+  if (plan->secrets.obsolete.empty() && plan->configs.obsolete.empty() && plan->obsolete_networks.empty()) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto all, ListReleaseNeeds(client));
   std::set<std::string> kept;
   for (const auto& needs : all.needs()) {
@@ -203,6 +203,7 @@ Status KeepPayloadsOfReleases(Client& client, Plan* plan) {
   const auto is_kept = [&kept](const auto* object) { return kept.contains(object->id()); };
   std::erase_if(plan->secrets.obsolete, is_kept);
   std::erase_if(plan->configs.obsolete, is_kept);
+  std::erase_if(plan->obsolete_networks, is_kept);
   return Status::Ok();
 }
 

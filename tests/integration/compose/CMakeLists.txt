@@ -29,3 +29,9 @@ if(SWARM_TESTS)
   set_tests_properties(compose_vpn_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()
+
+# Updates lose no request; what happens to tasks that exit, stop slowly or are unhealthy.
+swarm_add_namespace_test(compose_update_test lifecycle_test.py integration UpdateTest)
+swarm_add_namespace_test(compose_failure_test lifecycle_test.py tools FailureTest)
+swarm_add_namespace_test(docker_compose_update_test lifecycle_test.py tools DockerUpdateTest)
+swarm_add_namespace_test(docker_compose_failure_test lifecycle_test.py tools DockerFailureTest)

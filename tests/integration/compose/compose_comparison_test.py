@@ -1,8 +1,11 @@
 #!/usr/bin/python3
-"""Compares `swarmctl stack config` with `docker compose config` on generated projects.
+"""Compares `swarmctl stack config` with `docker compose config` on generated projects: large ones with
+the usual keys, and small ones for every key of Compose's schema.
 
 SWARM_SEED=17 repeats one project and keeps its files, SWARM_RUNS=1000 runs that many, SWARM_SOAK=1 thousands.
+SWARM_KEY=services.ports.mode repeats the projects of one key.
 """
+import itertools
 import os
 import re
 import shlex
@@ -14,11 +17,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import normal_form
+import schema_keys
 from generator import Counters, Project
 
-USUAL_RUNS, SOAK_RUNS = 220, 4000
+USUAL_RUNS, SOAK_RUNS = 260, 4000
 ROOT = Path(__file__).resolve().parents[3]
 SWARMCTL = Path(os.environ["SWARM_BUILD_DIR"]).resolve() / "bin/swarmctl"
+IS_REPEATED = "SWARM_SEED" in os.environ or "SWARM_KEY" in os.environ
 OUR_OPTIONS = {"file": "--compose-file"}
 
 
@@ -37,12 +42,18 @@ def differences(ours, theirs, path=""):
         yield f"{path}: swarmctl has {ours!r}, Compose has {theirs!r}"
 
 
+def refuses_key(key, result):
+    """Whether swarmctl says that it cannot support the key, or a key above it."""
+    found = re.search(r"^Error: \S+: (\S+) cannot work", result.stderr, re.MULTILINE)
+    return found and set(found[1].split(".")) - {"web", "db", "one", "nofile"} <= set(key.split("."))
+
+
 def compare(project, compose, root):
     """Returns what is wrong."""
     for name, text in project.files.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_bytes(text.encode())
-    folder = root / project.FOLDER
+    folder = root / project.start
     theirs = run([compose, *(f"--{name}={value}" for name, value in project.options), "--all-resources",
                   "config", "--format=json"], folder, project.environment)
     ours = run([SWARMCTL, "stack", "config",
@@ -52,6 +63,9 @@ def compare(project, compose, root):
         refused = {"swarmctl": ours.returncode > 0 and "Error: " in ours.stderr,
                    "Compose": theirs.returncode > 0}
         return [f"{who} does not refuse the fault: {project.fault}" for who in refused if not refused[who]]
+    if not theirs.returncode and refuses_key(project.key, ours):
+        project.count["refused keys"] += 1
+        return []
     if ours.returncode or theirs.returncode:
         return [f"{who} refuses it: {result.stderr.strip().splitlines()[-1:]}"
                 for who, result in (("swarmctl", ours), ("Compose", theirs)) if result.returncode]
@@ -67,18 +81,27 @@ def compare(project, compose, root):
     return wrong
 
 
-def check(seed, compose):
-    project = Project(seed)
+def check(project, compose, setting):
+    """`setting` is the variable that repeats the project."""
     root = Path(tempfile.mkdtemp(prefix="compose-comparison-")).resolve()
     try:
         wrong = compare(project, compose, root)
     finally:
-        if "SWARM_SEED" in os.environ:
+        if IS_REPEATED:
             variables = shlex.join(f"{name}={value}" for name, value in project.environment.items())
-            print(f"folder: {root / project.FOLDER}\noptions: {project.options}\nenvironment: {variables}")
+            print(f"folder: {root / project.start}\noptions: {project.options}\nenvironment: {variables}")
         else:
             shutil.rmtree(root)
-    return project.count, [f"SWARM_SEED={seed}: {line}" for line in wrong]
+    return project.count, [f"{setting}: {line}" for line in wrong]
+
+
+def check_key(path, forms, compose):
+    setting = "SWARM_KEY=" + schema_keys.dotted(path)
+    alone, wrong = check(schema_keys.KeyProject(path, forms), compose, setting)
+    among, more = check(schema_keys.KeyProject(path, forms, seed=setting), compose, setting)
+    if not wrong + more and alone["refused keys"] != among["refused keys"]:
+        more = [f"{setting}: unrelated keys decide whether it is refused"]
+    return {"keys of the schema": 1, "refused keys": alone["refused keys"]}, wrong or more
 
 
 def main():
@@ -88,11 +111,16 @@ def main():
         return 77
     compose = Path(where.stdout.strip()) / "docker-compose"
     runs = int(os.environ.get("SWARM_RUNS", SOAK_RUNS if "SWARM_SOAK" in os.environ else USUAL_RUNS))
-    seeds = [int(os.environ["SWARM_SEED"])] if "SWARM_SEED" in os.environ else range(1, runs + 1)
+    seeds, keys = range(1, runs + 1), schema_keys.list_keys(schema_keys.read_schema(compose))
+    if IS_REPEATED:
+        seeds = [int(seed) for seed in os.environ.get("SWARM_SEED", "").split()]
+        keys = {path: keys[path] for path in keys if schema_keys.dotted(path) == os.environ.get("SWARM_KEY")}
 
     counters, failed = Counters(), 0
     with ThreadPoolExecutor(2) as pool:
-        for count, wrong in pool.map(lambda seed: check(seed, compose), seeds):
+        for count, wrong in itertools.chain(
+                pool.map(lambda seed: check(Project(seed), compose, f"SWARM_SEED={seed}"), seeds),
+                pool.map(lambda path: check_key(path, keys[path], compose), keys)):
             counters.update(count)
             failed += bool(wrong)
             for line in wrong:

@@ -32,6 +32,16 @@ FAULTS = {
     "bad extends": [{"extends": "absent"}, {"extends": "broken"}],
     "undefined object": [{"networks": ["absent"]}, {"volumes": ["absent:/a"]}, {"secrets": ["absent"]},
                          {"configs": ["absent"]}, {"depends_on": ["absent"]}, {"depends_on": ["broken"]}],
+    "contradiction": [
+        {"mem_limit": "1g", "deploy": {"resources": {"limits": {"memory": "2g"}}}},
+        {"cpus": 1, "deploy": {"resources": {"limits": {"cpus": 2}}}},
+        {"network_mode": "host", "networks": ["default"]}, {"tmpfs": "/a", "volumes": ["/a"]},
+        {"build": {"dockerfile": "a", "dockerfile_inline": "b"}},
+        {"platform": "linux/arm64", "build": {"platforms": ["linux/amd64"]}},
+        {"gpus": [{"count": 1, "device_ids": ["0"]}]}],
+    "bad text": [{"environment": ["MODE = strict"]}, {"healthcheck": {"test": ["curl"]}},
+                 {"command": "echo (a)"}, {"command": "echo 'a"}, {"pull_policy": "often"},
+                 {"depends_on": {"absent": {"condition": "service_started", "required": False}}}],
     "bad YAML": [{"user": Plain("*absent")}, {"user": Plain("[a")}, {"user": "a", '"user"': "b"}],
 }
 
@@ -85,16 +95,17 @@ class Scope:
         return Values(self, folder, {}).env_text(["DOT_A", "DOT_B", "BETA"]) + "".join(self.lines)
 
 
-class Project:
-    """A command reads it in FOLDER, with `environment` and `options`. It is valid unless it has a `fault`."""
+class Files:
+    """A command reads them in `start`, with `environment` and `options`. They are valid unless they have a
+    `fault`, but swarmctl may refuse their `key`."""
     FOLDER = "work/shop"
 
     def __init__(self, seed):
         self.random, self.count = Random(seed), Counters()
-        self.files, self.options, self.fault = {}, [], ""
+        self.files, self.options, self.fault, self.key = {}, [], "", ""
+        self.start, self.default_name = self.FOLDER, "shop"
         self.environment = {"HOME": "/home/user", "SET": "set", "EMPTY": "", "WITH_DOLLAR": "a$SET"}
         self._numbers = 0
-        self._main(seed)
 
     def number(self):
         self._numbers += 1
@@ -102,6 +113,12 @@ class Project:
 
     def write(self, path, text):
         self.files[posixpath.normpath(path)] = text
+
+
+class Project(Files):
+    def __init__(self, seed):
+        super().__init__(seed)
+        self._main(seed)
 
     def _choose(self, feature, *names):
         return self.count.choose(self.random, feature, names)
@@ -236,15 +253,18 @@ class Project:
     def _main(self, seed):
         scope = Scope(self)
         layout = self._choose("files", "usual name", "override file", "options", "other folder",
-                              "COMPOSE_FILE", "documents")
+                              "COMPOSE_FILE", "documents", "parent folder")
         folder = f"{self.FOLDER}/deploy" if layout == "other folder" else self.FOLDER
         self.default_name = posixpath.basename(folder)
-        overrides = {"usual name": 0, "override file": 1}.get(layout, self.random.randint(1, 2))
+        fixed = {"usual name": 0, "override file": 1, "parent folder": 1}
+        overrides = fixed.get(layout, self.random.randint(1, 2))
         documents = self._documents(scope, folder, "", overrides)
         if self._chance("include", 0.3):
             documents[0]["include"] = [self._include(folder) for _ in range(self.random.randint(1, 2))]
         if self._chance("name", 0.3):
-            self.random.choice(documents)["name"] = "named"
+            self.random.choice(documents)["name"] = self.random.choice(["named", "My.Shop"])
+        if self._chance("COMPOSE_PROJECT_NAME", 0.2):
+            self.default_name = self.environment["COMPOSE_PROJECT_NAME"] = "staging"
         self.count.update({f"fault: {kind}": 0 for kind in FAULTS})
         if seed % 4 == 0:
             self._break(self.random.choice(documents), folder, seed // 4)
@@ -252,7 +272,7 @@ class Project:
         texts = [document(content, self.random) for content in documents]
         if layout == "documents":
             texts = ["---\n".join(texts)]
-        if layout in ("usual name", "override file", "documents"):
+        if layout in ("usual name", "override file", "documents", "parent folder"):
             stem = self.random.choice(["compose", "docker-compose"])
             suffix = self.random.choice(["yaml", "yml"])
             names = [f"{stem}.{suffix}", f"{stem}.override.{suffix}"]
@@ -268,16 +288,23 @@ class Project:
         match self._choose("active profiles", "none", "option", "all", "environment", ".env"):
             case "option":
                 self.options += [("profile", "debug"), ("profile", "test")]
+                self.environment["COMPOSE_PROFILES"] = "tools"
             case "all":
                 self.options.append(("profile", "*"))
             case "environment":
                 self.environment["COMPOSE_PROFILES"] = "tools,test"
             case ".env":
                 scope.lines.append("COMPOSE_PROFILES=debug\n")
-        if self._chance("--env-file", 0.25):
+        if layout == "parent folder":
+            self.start = f"{self.FOLDER}/src/app"
+            self.write(f"{self.start}/.env", "DOT_B=from below\n")
+        if layout != "parent folder" and self._chance("other env files", 0.3):
             self.write(f"{folder}/.env", "DOT_A=not read\n")
             self.write(f"{self.FOLDER}/first.env", Scope(self).text(folder))
             self.write(f"{self.FOLDER}/envs/second.env", scope.text(folder))
-            self.options += [("env-file", "first.env"), ("env-file", "envs/second.env")]
+            if self._chance("COMPOSE_ENV_FILES", 0.4):
+                self.environment["COMPOSE_ENV_FILES"] = "first.env,envs/second.env"
+            else:
+                self.options += [("env-file", "first.env"), ("env-file", "envs/second.env")]
         else:
             self.write(f"{folder}/.env", scope.text(folder))

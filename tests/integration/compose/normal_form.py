@@ -51,6 +51,8 @@ def normal(value, key=""):
     if key in SIZES:
         number, unit = re.fullmatch(r"([\d.]+)([kmg]?)b?", value.lower()).groups()
         return float(number) * 1024 ** ["", "k", "m", "g"].index(unit)
+    if key == "condition":
+        return {"no": "none", "unless-stopped": "any"}.get(value, value)
     return float(value) if key in ("cpus", "max_failure_ratio") else value
 
 

@@ -55,7 +55,7 @@ class Values:
         return self.value(True, False, True, "true", "false", Plain("yes"), Plain("off"))
 
     def duration(self):
-        return self.value("10s", "1m30s", "500ms", "1h", "1.5s")
+        return self.value("10s", "1m30s", "500ms", "1h", "1.5s", "1w1.5d")
 
     def size(self):
         return self.value("64m", "1g", "128M", "512mb", "1.5G", "65536k", "268435456")
@@ -164,7 +164,8 @@ class Values:
 
     def healthcheck(self):
         test = self.form("healthcheck", text=lambda: "curl localhost:$$PORT || exit 1", none=lambda: ["NONE"],
-                         list=lambda: self.one(["CMD", "check", "${SET}"], ["CMD-SHELL", "exit 0"]))
+                         list=lambda: self.one(["CMD", "check", "${SET}"], ["CMD-SHELL", "exit 0"],
+                                               ["CMD", "curl", Plain("http://app/?full=1")]))
         return self.any_of(test=test, interval=self.duration(), timeout=self.duration(),
                            retries=self.value(3, 5), start_period=self.duration(),
                            start_interval=self.duration(), disable=self.boolean())
@@ -183,8 +184,9 @@ class Values:
             placement=self.any_of(constraints=self.some(["node.role==worker", "node.labels.a == ${SET}"]),
                                   preferences=[{"spread": self.one("node.labels.zone", "node.labels.rack")}],
                                   max_replicas_per_node=self.value(1, 2)),
-            restart_policy=self.any_of(condition=self.value("any", "on-failure"), delay=self.duration(),
-                                       max_attempts=self.value(0, 3), window=self.duration()))
+            restart_policy=self.any_of(condition=self.value("any", "on-failure", "unless-stopped", "no"),
+                                       delay=self.duration(), max_attempts=self.value(0, 3),
+                                       window=self.duration()))
         # Compose refuses a service that has these both here and at its top.
         if not self.scope.limits_at_top:
             fields.update(replicas=self.value(0, 1, 3),
@@ -232,7 +234,7 @@ class Values:
             "secrets": lambda: self.grants("secrets"),
             "configs": lambda: self.grants("configs"),
             "tmpfs": lambda: self.text_or_list("tmpfs", "/run", "/tmp:size=64m,mode=1777"),
-            "dns": lambda: self.text_or_list("dns", "10.0.0.53", "10.0.1.53"),
+            "dns": lambda: self.one(self.text_or_list("dns", "10.0.0.53", "10.0.1.53"), ["${EMPTY}"]),
             "dns_search": lambda: self.text_or_list("dns_search", "example.com", "example.org"),
             "dns_opt": lambda: self.some(["use-vc", "ndots:2"]),
             "cap_add": lambda: self.some(["NET_ADMIN", "SYS_TIME", "CHOWN"]),

@@ -88,11 +88,18 @@ TEST_F(StacksTest, DockerAndSwarmctlDeployTheSameServices) {
     const Json theirs = Services();
     const std::set<std::string> tasks = Tasks();
     manager_.GoodCtl({"stack", "deploy", "-d", "--resolve-image=never", "-c", path, "one"});
-    // Only swarmctl gives a service without `deploy` the labels for Compose's behaviour.
+    // Only swarmctl adds the labels and the update order for Compose's behaviour.
     Json redeployed = Services();
-    for (Json& spec : redeployed) {
-      for (const char* label : {"swarm.may-complete", "swarm.may-start-unhealthy"})
-        spec["annotations"]["labels"].erase(label);
+    for (auto& [name, spec] : redeployed.items()) {
+      Json& labels = spec["annotations"]["labels"];
+      const bool starts_first = labels.contains("swarm.stop-first-with-data");
+      for (const char* key : {"update", "rollback"}) {
+        if (starts_first) spec.erase(key);
+        if (starts_first && theirs.at(name).contains(key)) spec[key] = theirs.at(name).at(key);
+      }
+      for (const char* label : {"swarm.may-complete", "swarm.run-once", "swarm.may-start-unhealthy",
+                                "swarm.await-ports", "swarm.stop-first-with-data", "swarm.defined-in"})
+        labels.erase(label);
     }
     EXPECT_EQ(Json::diff(theirs, redeployed), Json::array());
     EXPECT_EQ(Tasks(), tasks);

@@ -231,7 +231,8 @@ class DatesTest(ProblemRig):
     def test(self):
         self.make_cluster(1)
         self.ctl("service", "create", "--name", "report", "--mode", "replicated-job", "--label",
-                 "swarm.schedule=0 * * * *", "box:1", "sh", "-c", "echo stuck; exec sleep 9999")
+                 "swarm.schedule=0 * * * *", "--label", "swarm.schedule.on-deploy=true",
+                 "box:1", "sh", "-c", "echo stuck; exec sleep 9999")
         until(lambda: "stuck" in self.ctl("service", "logs", "report"))
         self.ctl("access", "grant", "ann", "--role", "viewer", "--expires", "48h", "--out", "ann")
         self.add_worker(2)

@@ -45,7 +45,7 @@ TEST(LabelsTest, APolicyPermitsAndTagsAreFollowed) {
   EXPECT_TRUE(has("two")) << manager.log();
 }
 
-TEST(LabelsTest, LabelsWorkWithoutSettingsAndMisspeltOnesCauseWarnings) {
+TEST(LabelsTest, LabelsWorkWithoutSettingsAndMisspeltOnesAreRefused) {
   using testing::HasSubstr;
   registry::test::RegistryServer registry;
   TestNode manager;
@@ -57,7 +57,12 @@ TEST(LabelsTest, LabelsWorkWithoutSettingsAndMisspeltOnesCauseWarnings) {
                         registry.host() + "/app:" + tag, "--label", label});
   };
   EXPECT_EQ(create("even", "swarm.rebalance=true").err, "");
-  EXPECT_THAT(create("typo", "swarm.shedule=@daily").err, HasSubstr("mean swarm.schedule?"));
+  const auto typo = create("typo", "swarm.shedule=@daily");
+  EXPECT_NE(typo.code, 0);
+  EXPECT_THAT(typo.err, HasSubstr("mean swarm.schedule?"));
+  const auto foreign = create("foreign", "swarm.cronjob.enable=true");
+  EXPECT_EQ(foreign.code, 0);
+  EXPECT_THAT(foreign.err, HasSubstr("no loaded plugin knows"));
 
   const auto shows = [&](const std::string& name, const std::string& text) {
     return manager.Ctl({"service", "inspect", name, "--format", "json"}).out.find(text) !=

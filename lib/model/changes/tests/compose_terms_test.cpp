@@ -135,7 +135,7 @@ TEST(ComposeTermsTest, DerivedLabelsAndDefaultValuesAreExplained) {
 TEST(ComposeTermsTest, OnlyInternalLabelsAreLeftOut) {
   EXPECT_THAT(InComposeTerms({{"annotations.labels.com.docker.stack.image", "a", "b"},
                               {"annotations.labels.swarm.mount:./site", "", "shipped"},
-                              {"annotations.labels.swarm.may-start-unhealthy", "", "true"},
+                              {"annotations.labels.swarm.stop-first-with-data", "", "true"},
                               {"labels.swarm.version-deployed", "1", "2"},
                               {"task.container.labels.swarm.pre-start", "1", "2"}}),
               IsEmpty());

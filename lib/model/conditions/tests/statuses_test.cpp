@@ -40,7 +40,15 @@ TEST(TaskStatusTest, ATaskIsUnreadyOnlyInTheStateOfItsReason) {
   EXPECT_TRUE(IsUnready(pb::RUNNING, closed));
   EXPECT_FALSE(IsUnready(pb::FAILED, closed));
   EXPECT_TRUE(IsUnready(pb::STARTING, "unhealthy since its start"));
-  EXPECT_FALSE(IsUnready(pb::RUNNING, "unhealthy since its start"));
+  EXPECT_FALSE(IsUnready(pb::FAILED, "unhealthy since its start"));
+  EXPECT_TRUE(IsUnready(pb::RUNNING, TextOf(TaskReason::kUnhealthyButKept)));
+}
+
+TEST(TaskStatusTest, IdlePortsAreReadFromTheirMessageOnly) {
+  EXPECT_EQ(TextOf(TaskReason::kIdlePorts) + PortsText({443, 80}),
+            "started; nothing listens on port 80, 443");
+  EXPECT_EQ(IdlePortsOf("started; nothing listens on port 80, x, , 70000, 443"), (Ports{80, 443}));
+  EXPECT_EQ(IdlePortsOf("restarted 2 times"), Ports());
 }
 
 TEST(TaskStatusTest, AnExitKeepsItsCodeAndCause) {

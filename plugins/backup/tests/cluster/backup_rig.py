@@ -23,7 +23,7 @@ def service(script, volumes=(), labels=None, node=None, **more):
     if node:
         deploy["placement"] = {"constraints": [f"node.hostname==n{node}"]}
     return {"image": "box:1", "command": ["sh", "-c", script], "volumes": list(volumes), "deploy": deploy,
-            "stop_signal": "SIGKILL", **more}
+            "stop_signal": "SIGKILL", "restart": "always", **more}
 
 
 def ledger(**labels):

@@ -81,7 +81,7 @@ class ApplicationTest(ReleaseRig):
         check = {"test": ["CMD", "/busybox", "cat", "/ready"], "interval": "1s", "retries": 1}
         app = shell_service(SERVER % 80, healthcheck=check)
         deploy = [*self.write("slow", {"app": app}), "slow", "--wait"]
-        self.assertIn("unhealthy since its start", self.ctl(*deploy, code=255))
+        self.assertIn("unhealthy since its start", self.ctl(*deploy, "--timeout", "15s", code=255))
         self.assertIn("failing", self.ctl("service", "ls", "--format", "{{.State}}"))
         self.ctl("exec", "slow_app", "--", "/busybox", "touch", "/ready")
         self.ctl(*deploy)

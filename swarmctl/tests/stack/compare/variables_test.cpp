@@ -133,6 +133,7 @@ TEST(EnvFileTest, ReadsEveryForm) {
       {"PIN=$2y$10\nX=secret$\nY=$$A", {{"PIN", "$2y$10"}, {"X", "secret$"}, {"Y", "$A"}}},
       {"A=1\nB=2\nX=$A$B\nB=3", {{"A", "1"}, {"B", "3"}, {"X", "a2"}}},
       {"A\nU\nX=1\nX\nexport EMPTY \n", {{"A", "a"}, {"X", "1"}, {"EMPTY", ""}}},
+      {"# caf\xe9\nX=1 # \xe9\n\xef\xbb\xbfY=2", {{"X", "1"}, {"Y", "2"}}},
       {"\xef\xbb\xbfX=1\r\nA\r\n", {{"X", "1"}, {"A", "a"}}},
   };
   for (const auto& [text, expected] : cases) EXPECT_EQ(Parsed(text), expected) << text;
@@ -167,7 +168,7 @@ TEST(EnvFileTest, ErrorsNameTheLine) {
       {"#\nmy name=1", "f:2: \"my name\" is not the name of a variable"},
       {"=1", "f:1: the name before the value is missing"},
       {"X=1\nY=${U:?why}", "f:2: Y: variable U must be set: why"},
-      {"X=1\nY=caf\xe9", "f:2:6: the byte 0xe9 is not UTF-8"},
+      {"X=1\nY=caf\xe9", "f:2: this line is not UTF-8"},
   };
   for (const auto& [text, error] : cases) EXPECT_THAT(Parsed(text)["error"], StartsWith(error));
 }

@@ -40,11 +40,11 @@ TEST_F(ConvertTest, ALinkThatCannotWorkIsReported) {
   EXPECT_THAT(warnings_, ElementsAre(HasSubstr("share no network")));
 }
 
-TEST_F(ConvertTest, AServiceWithoutDeployMayComplete) {
+TEST_F(ConvertTest, AServiceWithoutSignsOfAServerMayComplete) {
   for (const char* keys : {"", "restart: 'no'", "restart: on-failure"}) {
     EXPECT_TRUE(model::Of(Spec(keys)).restart().may_complete) << keys;
   }
-  for (const char* keys : {"restart: unless-stopped", "deploy: {replicas: 1}"}) {
+  for (const char* keys : {"restart: unless-stopped", "deploy: {replicas: 2}"}) {
     EXPECT_FALSE(model::Of(Spec(keys)).restart().may_complete) << keys;
   }
 }

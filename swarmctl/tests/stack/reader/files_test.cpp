@@ -32,6 +32,7 @@ TEST_F(ReaderTest, LaterFilesMergeByKey) {
            {"ports: ['1:2']", "ports: [{target: 2, published: 1}]",
             "[{mode: ingress, protocol: tcp, published: 1, target: 2}]"},
            {"extra_hosts: ['a:::1']", "extra_hosts: {a: '::1'}", "[a=::1]"},
+           {"extra_hosts: [a=1, b=2, c=3]", "extra_hosts: {a: !reset , b: !override 4}", "[c=3, b=4]"},
            {"gpus: all", "gpus: all", "[{count: -1}]"},
            {"labels: [a=1, b=2]", "labels: {a: !reset }", "{b: 2}"},
            {"user: a", "<<: {user: b}, user: !reset ", "(absent)"},
@@ -84,17 +85,63 @@ TEST_F(ReaderTest, TheUsualFilesAreFound) {
   EXPECT_EQ(Read({}, "volumes"), "{a: {}}");
 }
 
+TEST_F(ReaderTest, TheFilesAreFoundInAParentFolder) {
+  sources_.folder = "/p/src/app";
+  files_ = {{"/p/docker-compose.yml", "secrets: {a: {file: $A$B}}"},
+            {"/p/docker-compose.yaml", "{}"},
+            {"/p/.env", "A=top\nB=top"},
+            {"/p/src/app/.env", "A=here"}};
+  EXPECT_EQ(Read({}, "secrets"), "{a: {file: /p/heretop}}");
+  EXPECT_EQ(project_.name, "p");
+}
+
 TEST_F(ReaderTest, TheProjectsNameIsAVariable) {
   const std::string use = "x-name: $COMPOSE_PROJECT_NAME";
   EXPECT_EQ(Read({use}, "x-name"), "p");
-  EXPECT_TRUE(project_.name_from_folder);
-  EXPECT_EQ(Read({use, "name: ${NONE:-shop}"}, "x-name"), "shop");
-  EXPECT_FALSE(project_.name_from_folder);
-  sources_.name = "given";
-  EXPECT_EQ(Read({use, "name: shop"}, "x-name"), "given");
-  environment_["COMPOSE_PROJECT_NAME"] = "set";
-  EXPECT_EQ(Read({use}, "x-name"), "set");
-  EXPECT_EQ(project_.name, "given");
+  EXPECT_TRUE(project_.naming.is_from_folder());
+  EXPECT_EQ(Read({use, "name: ${NONE:-_My.Shop}"}), "{name: myshop, x-name: myshop}");
+  EXPECT_EQ(project_.naming.written, "_My.Shop");
+  EXPECT_THAT(Read({"name: ..."}), HasSubstr("must have a letter"));
+  environment_["COMPOSE_PROJECT_NAME"] = "staging";
+  EXPECT_EQ(Read({use, "name: shop"}, "x-name"), "staging");
+  environment_["COMPOSE_PROJECT_NAME"] = "Staging";
+  EXPECT_THAT(Read({use}), HasSubstr("may have only a-z"));
+  sources_.name = "Given";
+  EXPECT_EQ(Read({use, "name: shop"}, "x-name"), "Given");
+}
+
+TEST_F(ReaderTest, VariablesChooseTheEnvFiles) {
+  files_ = {{"/p/.env", "A=dot"}, {"/p/a.env", "A=a"}, {"/p/b.env", "B=b"}};
+  const std::vector<std::string> use = {"x-a: $A$B"};
+  environment_["COMPOSE_DISABLE_ENV_FILE"] = "1";
+  EXPECT_EQ(Read(use, "x-a"), "");
+  environment_["COMPOSE_ENV_FILES"] = "a.env,b.env";
+  EXPECT_EQ(Read(use, "x-a"), "ab");
+  sources_.variable_files = {"b.env"};
+  EXPECT_EQ(Read(use, "x-a"), "b");
+  environment_["COMPOSE_DISABLE_ENV_FILE"] = "maybe";
+  EXPECT_THAT(Read(use), HasSubstr("must be true or false"));
+}
+
+TEST_F(ReaderTest, AnUnreadableEnvFileIsAnError) {
+  sources_.read = [](const std::string& path) -> Result<std::string> {
+    if (path != "/p/.env") return std::string("{}");
+    return Status(Code::kPermissionDenied, "open /p/.env: permission denied");
+  };
+  EXPECT_THAT(Read({""}), HasSubstr("permission denied; make it readable"));
+}
+
+TEST_F(ReaderTest, RequiredKeysCountAfterMerging) {
+  const std::string half = "ulimits: {a: {hard: 5}}";
+  EXPECT_EQ(Web({"ulimits: {a: {soft: 1, hard: 2}}", half}, "ulimits"), "{a: {hard: 5, soft: 1}}");
+  EXPECT_THAT(Web({"ulimits: {a: 1}", half}), HasSubstr("ulimits.a needs the key soft"));
+}
+
+TEST_F(ReaderTest, ComposesOtherSpellingsAreRead) {
+  EXPECT_EQ(Web({"dns: ['${NONE:-}', a], env_file: [{path: '', required: false}], "
+                 "stop_grace_period: 1w1.5d1m, deploy: {restart_policy: {condition: always}}"}),
+            "{deploy: {restart_policy: {condition: any}}, dns: [a], stop_grace_period: 204h1m0s}");
+  EXPECT_THAT(Web({"stop_grace_period: 1day"}), HasSubstr("unknown unit"));
 }
 
 TEST_F(ReaderTest, VariablesComeFromTheEnvironmentAndFiles) {
@@ -196,7 +243,8 @@ TEST_F(ReaderTest, ProfilesChooseServices) {
     environment_["COMPOSE_PROFILES"] = listed;
     EXPECT_EQ(Read({debug}, "services"), "{debug: {ipc: host}}");
   }
-  environment_.clear();
+  sources_.profiles = {"c"};
+  EXPECT_EQ(Read({debug}, "services"), "{}");
   sources_.profiles = {"a"};
   EXPECT_EQ(Read({debug}, "services"), "{debug: {ipc: host}}");
 }

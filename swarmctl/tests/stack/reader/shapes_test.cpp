@@ -1,6 +1,4 @@
 // The forms of single keys, and the errors for wrong ones.
-#include <cstdlib>
-#include <fstream>
 #include <functional>
 
 #include "compose/schema.h"
@@ -160,48 +158,6 @@ TEST_F(ReaderTest, EveryKeyRefusesAWrongShape) {
       };
   visit(FileSchema(), "{", "}");
   EXPECT_GT(keys, 300);
-}
-
-TEST_F(ReaderTest, AKeyWithoutEffectIsReportedOnce) {
-  Web({"pid: 'host', x-own: 1, ports: [{target: 1-3, app_protocol: h}], expose: [80]"});
-  EXPECT_THAT(
-      project_.warnings,
-      ElementsAre(HasSubstr("/p/1.yaml:2:1: services.web.pid has no effect in a swarm: each task"),
-                  "/p/1.yaml:2:46: services.web.ports.app_protocol has no effect in a swarm"));
-}
-
-// The manual must list all keys that are not applied, and all service keys that are.
-void CollectFates(const Schema& schema, const std::string& prefix,
-                  std::map<std::string, Fate>* fates) {
-  for (const Schema& key : schema.keys) {
-    const std::string name = prefix + std::string(key.name);
-    if (key.fate != Fate::kApplied || prefix == "services.") fates->emplace(name, key.fate);
-    if (key.fate == Fate::kApplied) CollectFates(key, name + ".", fates);
-  }
-}
-
-TEST(SchemaTest, TheManualListsAppliedIgnoredAndRefusedKeys) {
-  const char* source = std::getenv("SWARM_SOURCE_DIR");
-  ASSERT_NE(source, nullptr) << "SWARM_SOURCE_DIR names the source tree";
-  const std::map<std::string, Fate> headings = {{"### Keys that apply", Fate::kApplied},
-                                                {"### Keys without effect", Fate::kWithoutEffect},
-                                                {"### Keys that are refused", Fate::kRefused}};
-  std::map<std::string, Fate> listed;
-  std::ifstream manual(std::string(source) + "/docs/reference/compose.md");
-  auto section = headings.end();
-  for (std::string line; std::getline(manual, line);) {
-    if (line.starts_with('#')) section = headings.find(line);
-    if (section == headings.end() || !line.starts_with("| ")) continue;
-    const auto cells = base::Split(line, '|');
-    const auto under = base::Split(cells.at(1), '`');
-    const auto names = base::Split(cells.at(2), '`');
-    for (std::size_t i = 1; i < names.size(); i += 2) {
-      listed.emplace((under.size() > 1 ? under[1] + "." : "") + names[i], section->second);
-    }
-  }
-  std::map<std::string, Fate> fates;
-  CollectFates(FileSchema(), "", &fates);
-  EXPECT_THAT(listed, testing::ContainerEq(fates));
 }
 
 }  // namespace

@@ -1,0 +1,54 @@
+// Gives a task the anonymous volumes of the services in its `volumes_from` (model/lenders.h).
+// Threading: [loop].
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "model/lenders.h"
+#include "task_step.h"
+#include "volume_stores.h"
+
+namespace swarm::agent {
+
+class LentVolumes final : public TaskStep, public std::enable_shared_from_this<LentVolumes> {
+ public:
+  struct LenderTask {
+    pb::Task task;
+    bool has_container = false;  // its executor has created its volumes
+  };
+  struct Parts {
+    AsyncScope& scope;
+    VolumeStores stores;
+    std::string executor;  // of the task
+    // Returns this node's tasks of the service with that name.
+    Function<std::vector<LenderTask>(const std::string& service)> tasks_of;
+    // The task should call Check again. `changed` says whether Apply now modifies the task.
+    Function<void(bool changed)> resume;
+  };
+  LentVolumes(Parts parts, const pb::Task& task);
+
+  void OnBegin(TaskRunner& task) override;
+  Status Check(const std::string& /*task_id*/, bool /*starts*/) override { return status_; }
+  void SetState(const std::string& task_id, pb::TaskState state) override;
+
+  // Adds the mounts that have been found.
+  void Apply(pb::Task* task) const;
+
+ private:
+  Async<Status> Search(TaskRunner& task);
+  Async<Status> Find();
+  // Returns a task of the lender's lowest slot, or nothing if no such task has had a container.
+  std::optional<pb::Task> TaskOf(const model::Lender& lender);
+  Result<pb::Mount> MountOf(const NodeVolume& volume, const model::Lender& lender) const;
+
+  Parts parts_;
+  pb::Task borrower_;  // only its labels
+  Status status_{Code::kUnavailable, ""};
+  std::vector<pb::Mount> mounts_;  // those that win come first
+  AsyncSlot search_{parts_.scope};
+};
+
+}  // namespace swarm::agent
