@@ -31,7 +31,8 @@ Result<bool> MayBeOfTheseFiles(Invocation& run, const compose::Naming& naming) {
   // `stack rm` keeps the volumes.
   const auto listed = ListLocalVolumes(run.client, {});
   if (IsUnanswered(listed.status())) return listed.status();
-  return listed.ok() && std::ranges::contains(listed->volumes(), naming.written, &LocalVolume::stack) &&
+  return listed.ok() &&
+         std::ranges::contains(listed->volumes(), naming.written, &LocalVolume::stack) &&
          !std::ranges::contains(listed->volumes(), naming.own, &LocalVolume::stack);
 }
 
@@ -74,10 +75,11 @@ Status CheckFormerName(Invocation& run, const compose::Naming& naming, convert::
     SWARM_ASSIGN_OR_RETURN(const bool is_deployed, MayBeOfTheseFiles(run, naming));
     if (!is_deployed) return Status::Ok();
     return {Code::kFailedPrecondition,
-            fmt::format("the project is named {0}, but it may have been deployed as stack {1}, "
-                        "whose volumes stack {0} would not get\nhint: update that stack with "
-                        "`swarmctl stack deploy {1}`, or create another with `swarmctl stack deploy {0}`",
-                        Escaped(naming.own), Escaped(naming.written))};
+            fmt::format(
+                "the project is named {0}, but it may have been deployed as stack {1}, "
+                "whose volumes stack {0} would not get\nhint: update that stack with "
+                "`swarmctl stack deploy {1}`, or create another with `swarmctl stack deploy {0}`",
+                Escaped(naming.own), Escaped(naming.written))};
   }
   return CheckVolumesKeepTheirNames(naming, *stack, stored);
 }
