@@ -33,8 +33,7 @@ Status VisitKeys(Node* map, const Schema& schema, const std::string& prefix) {
         SWARM_RETURN_IF_ERROR(VisitKeys(&item, *key, what + "."));
       }
       for (Entry& named : entry.value.entries) {
-        SWARM_RETURN_IF_ERROR(
-            VisitKeys(&named.value, *key, what + "." + named.key + "."));
+        SWARM_RETURN_IF_ERROR(VisitKeys(&named.value, *key, what + "." + named.key + "."));
       }
     }
   }

@@ -74,7 +74,9 @@ std::span<const Row> Table() {
       Row("services.cap_add", kTexts).OrOne(),
       Row("services.cap_drop", kTexts).OrOne(),
       Row("services.cgroup", kWord).Words("host private"),
-      Row("services.cgroup_parent", kText).Refused("each node chooses the parent in its executor's settings; use cpus and mem_limit"),
+      Row("services.cgroup_parent", kText)
+          .Refused(
+              "each node chooses the parent in its executor's settings; use cpus and mem_limit"),
       Row("services.command", kCommand).Merges(kWhole),
       Row("services.configs", kMaps).Short("source").Merges(kByTarget),
       Row("services.configs.source", kText).Required(),
@@ -175,7 +177,9 @@ std::span<const Row> Table() {
       Row("services.networks.mac_address", kText).Refused(kAssigned),
       Row("services.networks.priority", kNumber).Refused("remove it"),
       Row("services.networks.use_service_name_alias", kBoolean).Refused("remove it").Unless("true"),
-      Row("services.oom_kill_disable", kBoolean).Refused("cgroup v2 cannot turn the OOM killer off; use oom_score_adj: -1000").Unless("false"),
+      Row("services.oom_kill_disable", kBoolean)
+          .Refused("cgroup v2 cannot turn the OOM killer off; use oom_score_adj: -1000")
+          .Unless("false"),
       Row("services.oom_score_adj", kInteger).Range(-1000, 1000),
       Row("services.pid", kText),
       Row("services.pids_limit", kInteger).Range(-1),
@@ -221,7 +225,8 @@ std::span<const Row> Table() {
       Row("services.stdin_open", kBoolean),
       Row("services.stop_grace_period", kDuration),
       Row("services.stop_signal", kText),
-      Row("services.storage_opt", kOptions).Refused("the nodes do not limit a container's own files; use read_only with tmpfs"),
+      Row("services.storage_opt", kOptions)
+          .Refused("the nodes do not limit a container's own files; use read_only with tmpfs"),
       Row("services.sysctls", kPairs),
       Row("services.tmpfs", kTexts).OrOne().Merges(kByPrefix),
       Row("services.tty", kBoolean),
@@ -238,8 +243,7 @@ std::span<const Row> Table() {
       Row("services.volumes.bind.create_host_path", kBoolean),
       Row("services.volumes.bind.propagation", kText),
       Row("services.volumes.bind.recursive", kWord).Words("enabled disabled writable readonly"),
-      Row("services.volumes.bind.selinux", kWord)
-          .Words("z Z"),
+      Row("services.volumes.bind.selinux", kWord).Words("z Z"),
       Row("services.volumes.consistency", kText).Harmless(),
       Row("services.volumes.image", kMap).Refused("copy the files into the service's image"),
       Row("services.volumes.image.subpath", kText),
@@ -286,9 +290,7 @@ std::span<const Row> Table() {
       Row("services.build.ssh", kSshKeys).Path().Merges(kByPrefix),
       Row("services.build.tags", kTexts),
       Row("services.build.target", kText),
-      Row("services.build.ulimits", kUlimits)
-          .Like("services.ulimits")
-          .Refused(kBuildYourself),
+      Row("services.build.ulimits", kUlimits).Like("services.ulimits").Refused(kBuildYourself),
 
       Row("services.deploy", kMap),
       Row("services.deploy.endpoint_mode", kWord).Words("vip dnsrr"),
@@ -312,7 +314,8 @@ std::span<const Row> Table() {
       Row("services.deploy.resources.reservations.devices.count", kCount).Range(-1),
       Row("services.deploy.resources.reservations.devices.device_ids", kTexts).OrOne(),
       Row("services.deploy.resources.reservations.devices.driver", kText),
-      Row("services.deploy.resources.reservations.devices.options", kPairs).Refused("the drivers nvidia and cdi have no options; remove them"),
+      Row("services.deploy.resources.reservations.devices.options", kPairs)
+          .Refused("the drivers nvidia and cdi have no options; remove them"),
       Row("services.deploy.resources.reservations.generic_resources", kMaps),
       Row("services.deploy.resources.reservations.generic_resources.discrete_resource_spec", kMap)
           .Required(),
@@ -341,7 +344,9 @@ std::span<const Row> Table() {
       Row("networks.attachable", kBoolean),
       Row("networks.driver", kText),
       Row("networks.driver_opts", kOptions),
-      Row("networks.enable_ipv4", kBoolean).Refused("every network has IPv4; remove it").Unless("true"),
+      Row("networks.enable_ipv4", kBoolean)
+          .Refused("every network has IPv4; remove it")
+          .Unless("true"),
       Row("networks.enable_ipv6", kBoolean),
       Row("networks.external", kBoolean),
       Row("networks.internal", kBoolean),
@@ -386,7 +391,8 @@ std::span<const Row> Table() {
       Row("configs.name", kText),
       Row("configs.template_driver", kText),
 
-      Row("jobs", kAnything).Refused("write a service with deploy.mode: replicated-job, and swarm.schedule"),
+      Row("jobs", kAnything)
+          .Refused("write a service with deploy.mode: replicated-job, and swarm.schedule"),
 
       // The key `models` of a service is refused, so nothing can use these.
       Row("models", kNamed).Harmless(),
