@@ -32,7 +32,8 @@ class ObjectWriter {
     if (!made.ok()) return Located(made.status(), step.where);
     const std::string& name = step.spec.annotations().name();
     ids_[PlaceholderId("network", name)] = made->network().id();
-    Say("network", model::NameInStack(step.spec), model::IsSpare(step.spec) ? "created again" : "created");
+    Say("network", model::NameInStack(step.spec),
+        model::IsSpare(step.spec) ? "created again" : "created");
     return Status::Ok();
   }
 

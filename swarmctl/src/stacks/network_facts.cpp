@@ -26,7 +26,8 @@ Status ReadAddressHolders(Client& client, const convert::Stack& stack, const Clu
   for (const pb::Service& service : state.services.services()) {
     for (const auto& vip : service.endpoint().virtual_ips()) add(vip.network_id(), vip.addr(), "");
     for (const auto& use : service.spec().task().networks()) {
-      for (const std::string& address : use.addresses()) add(use.target(), address, NameOf(service));
+      for (const std::string& address : use.addresses())
+        add(use.target(), address, NameOf(service));
     }
     if (model::StackOf(service) == stack.name) of_stack.add_service_ids(service.id());
   }

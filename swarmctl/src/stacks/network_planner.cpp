@@ -54,7 +54,8 @@ void ReserveInNetwork(const std::string& address, pb::NetworkSpec* spec) {
 }
 
 // The executor `docker` joins the engine's network of the same name.
-pb::NetworkSpec OnEngine(pb::NetworkSpec spec, std::string_view node_id, const std::string& driver) {
+pb::NetworkSpec OnEngine(pb::NetworkSpec spec, std::string_view node_id,
+                         const std::string& driver) {
   spec.mutable_driver_config()->set_name(driver);
   option::kEngineNetwork.Set(spec.mutable_annotations()->mutable_labels(), node_id);
   return spec;
@@ -115,17 +116,19 @@ void NetworkPlanner::PlanOwn(const std::string& where, const pb::Network* stored
     const EngineNetwork* found = FindOnEngine(where, name, true);
     if (found == nullptr) return Create(where, ForCluster(where, in_files));
     if (found->network.internal() != in_files.internal()) {
-      Refuse(where, fmt::format("network {} has to be created again, because `internal` changes, but "
-                                "the container {} uses it; change it under Compose first",
-                                name, found->network.strangers(0)));
+      Refuse(where,
+             fmt::format("network {} has to be created again, because `internal` changes, but "
+                         "the container {} uses it; change it under Compose first",
+                         name, found->network.strangers(0)));
     }
     return Create(where, OnEngine(in_files, found->node_id, found->network.driver()));
   }
   Use(name, *stored);
   if (model::StackOf(*stored) != stack_.name) {
     if (in_files.internal() && !stored->spec().internal()) {
-      return Refuse(where, fmt::format("network {} is not internal, and belongs to {}; choose another `name`",
-                                       name, OwnerText(*stored)));
+      return Refuse(
+          where, fmt::format("network {} is not internal, and belongs to {}; choose another `name`",
+                             name, OwnerText(*stored)));
     }
     return Warn(where, fmt::format("network {} belongs to {}, and is used as it is; mark it with "
                                    "`external: true`",
@@ -152,7 +155,8 @@ std::map<std::string, std::string> NetworkPlanner::FixedAddressesOn(const std::s
   return out;
 }
 
-std::string NetworkPlanner::WhyUnfit(const pb::Network& stored, const pb::NetworkSpec& wanted) const {
+std::string NetworkPlanner::WhyUnfit(const pb::Network& stored,
+                                     const pb::NetworkSpec& wanted) const {
   const auto changes = rollout::DiffNetworks(AsInFiles(stored.spec()), AsInFiles(wanted));
   if (!changes.empty()) return ChangesText(changes);
   if (DriverOfNetworkSpec(wanted) != kOverlayDriver) return "";
@@ -174,11 +178,12 @@ void NetworkPlanner::Replace(const std::string& where, const pb::Network& old,
   const bool is_local = DriverOfNetworkSpec(old.spec()) != kOverlayDriver &&
                         DriverOfNetworkSpec(wanted) != kOverlayDriver;
   if (is_local || std::ranges::any_of(facts_.nodes, engine_leads)) {
-    return Refuse(where, fmt::format("network {} has to be created again ({}), but {}; give it another "
-                                     "`name`, or remove the stack and deploy it again",
-                                     name, why,
-                                     is_local ? "it is a network of a Docker Engine"
-                                              : "a Docker Engine leads the cluster"));
+    return Refuse(where,
+                  fmt::format("network {} has to be created again ({}), but {}; give it another "
+                              "`name`, or remove the stack and deploy it again",
+                              name, why,
+                              is_local ? "it is a network of a Docker Engine"
+                                       : "a Docker Engine leads the cluster"));
   }
   replacements_.push_back({where, &old, why});
   plan_.notes.push_back(
@@ -195,15 +200,17 @@ void NetworkPlanner::Replace(const std::string& where, const pb::Network& old,
     Use(name, *fitting);
   } else {
     option::kNetworkOf.Set(wanted.mutable_annotations()->mutable_labels(), name);
-    wanted.mutable_annotations()->set_name(services::NameOfVersion(name, Join(std::vector(ids.begin(), ids.end()), " ")));
+    wanted.mutable_annotations()->set_name(
+        services::NameOfVersion(name, Join(std::vector(ids.begin(), ids.end()), " ")));
     Create(where, std::move(wanted));
   }
   names_[choices_[name].id] = name + " (new)";
 }
 
 void NetworkPlanner::Use(const std::string& name, const pb::Network& network) {
-  choices_[name] = {network.id(), DriverOfNetworkSpec(network.spec()),
-                    std::string(option::kEngineNetwork.In(network.spec().annotations()).value_or(""))};
+  choices_[name] = {
+      network.id(), DriverOfNetworkSpec(network.spec()),
+      std::string(option::kEngineNetwork.In(network.spec().annotations()).value_or(""))};
 }
 
 void NetworkPlanner::Create(const std::string& where, pb::NetworkSpec spec) {
@@ -246,10 +253,11 @@ const EngineNetwork* NetworkPlanner::FindOnEngine(const std::string& where, cons
   if (std::ranges::any_of(found, &EngineNetwork::ran_project))
     std::erase_if(found, [](const EngineNetwork* one) { return !one->ran_project; });
   if (found.size() > 1) {
-    Refuse(where, fmt::format("the Docker Engines of several nodes have a network {0}. Run `swarmctl "
-                              "network create --name {0} --driver {1}`, mark the network with "
-                              "`external: true`, and choose the node with the label swarm.machine",
-                              name, found.front()->network.driver()));
+    Refuse(where,
+           fmt::format("the Docker Engines of several nodes have a network {0}. Run `swarmctl "
+                       "network create --name {0} --driver {1}`, mark the network with "
+                       "`external: true`, and choose the node with the label swarm.machine",
+                       name, found.front()->network.driver()));
   }
   return found.empty() ? nullptr : found.front();
 }
@@ -283,7 +291,8 @@ pb::NetworkSpec NetworkPlanner::ForCluster(const std::string& where, pb::Network
 
 void NetworkPlanner::Link(ServiceStep* step) {
   pb::TaskSpec& task = *step->spec.mutable_task();
-  const bool only_swarmd = !facts_.nodes.empty() && std::ranges::none_of(facts_.nodes, IsEngineNode);
+  const bool only_swarmd =
+      !facts_.nodes.empty() && std::ranges::none_of(facts_.nodes, IsEngineNode);
   std::vector<std::string> engine_networks;
   for (pb::NetworkAttachmentConfig& use : *task.mutable_networks()) {
     const auto found = choices_.find(use.target());
@@ -294,17 +303,20 @@ void NetworkPlanner::Link(ServiceStep* step) {
       engine_networks.push_back(name);
     } else if (only_swarmd && !use.driver_attachment_opts().empty()) {
       Refuse(step->where, fmt::format("the overlay network {} takes no driver_opts from a service; "
-                                      "remove them, and use sysctls for an interface's settings", name));
+                                      "remove them, and use sysctls for an interface's settings",
+                                      name));
     }
     const std::string constraint = "node.id==" + choice.engine_node;
-    if (!choice.engine_node.empty() && !std::ranges::contains(task.placement().constraints(), constraint))
+    if (!choice.engine_node.empty() &&
+        !std::ranges::contains(task.placement().constraints(), constraint))
       task.mutable_placement()->add_constraints(constraint);
   }
   CheckGateway(engine_networks, step);
 }
 
 // A Docker Engine sets the default route of a container that is on any of its own networks.
-void NetworkPlanner::CheckGateway(const std::vector<std::string>& engine_networks, ServiceStep* step) {
+void NetworkPlanner::CheckGateway(const std::vector<std::string>& engine_networks,
+                                  ServiceStep* step) {
   const auto gateway = model::Of(step->spec).Get(option::kGatewayNetwork);
   if (!gateway || engine_networks.empty() ||
       (engine_networks.size() == 1 && engine_networks.front() == *gateway))
@@ -340,7 +352,8 @@ void NetworkPlanner::Finish() {
     };
     const auto is_chosen = [&network](const auto& one) { return one.second.id == network.id(); };
     if (model::IsSpare(network.spec()) && model::StackOf(network) == stack_.name &&
-        std::ranges::none_of(choices_, is_chosen) && std::ranges::none_of(state_.services.services(), uses))
+        std::ranges::none_of(choices_, is_chosen) &&
+        std::ranges::none_of(state_.services.services(), uses))
       plan_.obsolete_networks.push_back(&network);
   }
 }

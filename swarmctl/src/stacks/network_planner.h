@@ -16,7 +16,8 @@ class NetworkPlanner {
  public:
   // Adds the networks' drivers to `facts`, their names by ID to `names`, and the rest to `plan`.
   NetworkPlanner(const convert::Stack& stack, const ClusterState& state,
-                 services::ClusterFacts* facts, std::map<std::string, std::string>* names, Plan* plan)
+                 services::ClusterFacts* facts, std::map<std::string, std::string>* names,
+                 Plan* plan)
       : stack_(stack), state_(state), facts_(*facts), names_(*names), plan_(*plan) {}
 
   void PlanNetworks();
@@ -38,7 +39,8 @@ class NetworkPlanner {
     std::string why;
   };
 
-  void PlanOwn(const std::string& where, const pb::Network* stored, const pb::NetworkSpec& in_files);
+  void PlanOwn(const std::string& where, const pb::Network* stored,
+               const pb::NetworkSpec& in_files);
   void PlanExternal(const std::string& where, const pb::Network* stored, const std::string& name);
   void Replace(const std::string& where, const pb::Network& old, pb::NetworkSpec wanted,
                const std::string& why);

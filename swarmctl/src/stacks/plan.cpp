@@ -174,8 +174,10 @@ class Planner {
                                         CreationOptions(volume.options));
       if (changes.empty()) continue;
       Refuse(absl::StrCat(volume.place, ": volumes.", key),
-             absl::StrCat("the options of volume ", volume.name, " cannot change (", ChangesText(changes),
-                          "); give it another `name` to get a new volume with these options. The old volume keeps its data"));
+             absl::StrCat("the options of volume ", volume.name, " cannot change (",
+                          ChangesText(changes),
+                          "); give it another `name` to get a new volume with these options. The "
+                          "old volume keeps its data"));
     }
   }
 

@@ -46,7 +46,8 @@ class PlanPrinter {
 std::string PlanText(const Plan& plan, const std::set<std::string>& to_build) {
   PlanPrinter out;
   for (const NetworkStep& network : plan.networks) {
-    out.Line("network", model::NameInStack(network.spec), model::IsSpare(network.spec) ? "would be created again" : "would be created");
+    out.Line("network", model::NameInStack(network.spec),
+             model::IsSpare(network.spec) ? "would be created again" : "would be created");
   }
   out.Writes<Secrets>(plan.secrets);
   out.Writes<Configs>(plan.configs);
@@ -57,7 +58,8 @@ std::string PlanText(const Plan& plan, const std::set<std::string>& to_build) {
   }
   for (const auto* old : plan.configs.obsolete)
     out.Line("config", NameOf(*old), "would be removed");
-  for (const pb::Network* spare : plan.obsolete_networks) out.Line("network", NameOf(*spare), "would be removed");
+  for (const pb::Network* spare : plan.obsolete_networks)
+    out.Line("network", NameOf(*spare), "would be removed");
   return out.text();
 }
 

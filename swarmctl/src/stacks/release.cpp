@@ -194,7 +194,9 @@ Status ReleaseRun::End(Release::State outcome) {
 }
 
 Status KeepPayloadsOfReleases(Client& client, Plan* plan) {
-  if (plan->secrets.obsolete.empty() && plan->configs.obsolete.empty() && plan->obsolete_networks.empty()) return Status::Ok();
+  if (plan->secrets.obsolete.empty() && plan->configs.obsolete.empty() &&
+      plan->obsolete_networks.empty())
+    return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const auto all, ListReleaseNeeds(client));
   std::set<std::string> kept;
   for (const auto& needs : all.needs()) {
