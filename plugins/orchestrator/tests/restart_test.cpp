@@ -356,7 +356,8 @@ TEST(LastAttemptTest, TheNodeIsToldWhichTaskWillNotBeReplaced) {
   for (const char* note : {"", "true"}) {
     world.SetState(world.Wanted("web").at(0)->id, pb::FAILED);
     world.sim().RunFor(30s);
-    EXPECT_EQ(conditions::NoteOf(*world.Wanted("web").at(0), conditions::SlotNote::kLastAttempt), note);
+    EXPECT_EQ(conditions::NoteOf(*world.Wanted("web").at(0), conditions::SlotNote::kLastAttempt),
+              note);
   }
 }
 

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "model/options.h"
+
 namespace swarm::rebalancer {
 namespace {
 

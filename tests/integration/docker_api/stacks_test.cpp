@@ -97,8 +97,9 @@ TEST_F(StacksTest, DockerAndSwarmctlDeployTheSameServices) {
         if (starts_first) spec.erase(key);
         if (starts_first && theirs.at(name).contains(key)) spec[key] = theirs.at(name).at(key);
       }
-      for (const char* label : {"swarm.may-complete", "swarm.run-once", "swarm.may-start-unhealthy",
-                                "swarm.await-ports", "swarm.stop-first-with-data", "swarm.defined-in"})
+      for (const char* label :
+           {"swarm.may-complete", "swarm.run-once", "swarm.may-start-unhealthy",
+            "swarm.await-ports", "swarm.stop-first-with-data", "swarm.defined-in"})
         labels.erase(label);
     }
     EXPECT_EQ(Json::diff(theirs, redeployed), Json::array());

@@ -86,10 +86,10 @@ TEST_F(AutomationTest, AServiceGetsTheReplicasThatItsLoadNeeds) {
 
 // Takes up to a minute, the shortest time between two runs.
 TEST_F(AutomationTest, AJobRunsAgainAtItsTime) {
-  ASSERT_EQ(
-      Create("job", {"swarm.schedule=* * * * *", "swarm.schedule.on-deploy=true"}, {"--mode", "replicated-job", "--args", "sleep,0"})
-          .code,
-      0);
+  ASSERT_EQ(Create("job", {"swarm.schedule=* * * * *", "swarm.schedule.on-deploy=true"},
+                   {"--mode", "replicated-job", "--args", "sleep,0"})
+                .code,
+            0);
   ASSERT_TRUE(Eventually([this] { return manager_.TasksIn("COMPLETE") == 1; })) << manager_.log();
   manager_.process().Signal(SIGTERM);
   manager_.process().Wait();

@@ -23,7 +23,9 @@ TEST(ServiceModelTest, ServicesAndTheirTasksAgreeOnKindAndStack) {
               {"replicated_job {}", {{"swarm.schedule.on-deploy", "false"}}, kJob, false},
               {"global_job {}", {{"swarm.schedule", "@daily"}}, kScheduledJob, true},
               {"replicated_job {}",
-               {{"swarm.schedule", "@daily"}, {"swarm.schedule.on-deploy", "true"}}, kScheduledJob, false},
+               {{"swarm.schedule", "@daily"}, {"swarm.schedule.on-deploy", "true"}},
+               kScheduledJob,
+               false},
               {"replicated_job {}", {{"swarm.run-of", "web"}}, kOneOff, false}};
   for (const auto& row : rows) {
     auto spec = Web(row.labels, row.mode);

@@ -7,8 +7,8 @@ namespace swarm::ctl::convert {
 namespace {
 
 TEST_F(ConvertTest, AServiceWithoutSignsOfAServerRunsOnce) {
-  for (const char* keys :
-       {"", "deploy: {resources: {limits: {memory: 64M}}}", "deploy: {replicas: 1, labels: {a: b}}"}) {
+  for (const char* keys : {"", "deploy: {resources: {limits: {memory: 64M}}}",
+                           "deploy: {replicas: 1, labels: {a: b}}"}) {
     const model::Restart restart = model::Of(Spec(keys)).restart();
     EXPECT_FALSE(restart.Follows(pb::COMPLETE)) << keys;
     EXPECT_FALSE(restart.Follows(pb::FAILED, true)) << keys;
@@ -48,10 +48,9 @@ TEST_F(ConvertTest, AServiceWithVisitorsAndWithoutDataStartsFirst) {
     AddLifecycleDefaults(&stack);
     return stack.services.at(0).second.spec;
   };
-  for (const char* keys :
-       {"ports: [80]", "deploy: {labels: {swarm.domain: 'a.test:80'}}",
-        "ports: [80], volumes: ['/d:/d:ro'], tmpfs: /tmp",
-        "ports: [80], deploy: {update_config: {delay: 1s}}"}) {
+  for (const char* keys : {"ports: [80]", "deploy: {labels: {swarm.domain: 'a.test:80'}}",
+                           "ports: [80], volumes: ['/d:/d:ro'], tmpfs: /tmp",
+                           "ports: [80], deploy: {update_config: {delay: 1s}}"}) {
     const pb::ServiceSpec spec = deployed(keys);
     for (const pb::UpdateConfig& config : {spec.update(), spec.rollback()}) {
       EXPECT_EQ(config.order(), pb::UpdateConfig::START_FIRST) << keys;
@@ -59,11 +58,10 @@ TEST_F(ConvertTest, AServiceWithVisitorsAndWithoutDataStartsFirst) {
     }
     EXPECT_TRUE(model::Of(spec).Value(option::kAwaitPorts)) << keys;
   }
-  for (const char* keys :
-       {"", "ports: [80], volumes: [/d]", "ports: ['127.0.0.1:80:80']",
-        "ports: [80], devices: [/dev/ttyUSB0]",
-        "network_mode: host, deploy: {labels: {swarm.domain: 'a.test:80'}}",
-        "ports: [80], deploy: {update_config: {order: stop-first}}"}) {
+  for (const char* keys : {"", "ports: [80], volumes: [/d]", "ports: ['127.0.0.1:80:80']",
+                           "ports: [80], devices: [/dev/ttyUSB0]",
+                           "network_mode: host, deploy: {labels: {swarm.domain: 'a.test:80'}}",
+                           "ports: [80], deploy: {update_config: {order: stop-first}}"}) {
     EXPECT_EQ(deployed(keys).update().order(), pb::UpdateConfig::STOP_FIRST) << keys;
   }
 }
