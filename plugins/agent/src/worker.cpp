@@ -337,9 +337,9 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
   const bool stray = !HasExecutor(parts_.executors, entry->executor);
   entry->reboot = std::make_shared<RebootStep>();
   entry->lent = MakeLentVolumes(*entry, task);
-  entry->copies = ProjectCopies::For(
-      task, {scope_, parts_.images, VolumeStoresOf(parts_.executors), entry->executor,
-                       std::bind_front(&Worker::ReviewTask, this, id)});
+  entry->copies =
+      ProjectCopies::For(task, {scope_, parts_.images, VolumeStoresOf(parts_.executors),
+                                entry->executor, std::bind_front(&Worker::ReviewTask, this, id)});
   TaskSteps steps = MakeSteps(*entry, task);
   if (!IsTerminal(status.state())) {
     const TaskStep::Circumstances circumstances{.executor = entry->executor,

@@ -125,12 +125,12 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::shared_ptr<const std::string> data;  // without status and meta
     std::string executor;                     // its name, or kLostExecutor
     pb::TaskStatus status;
-    std::shared_ptr<TaskRunner> runner;  // null: no controller could be made
-    std::shared_ptr<RebootStep> reboot;  // one of the runner's steps
+    std::shared_ptr<TaskRunner> runner;     // null: no controller could be made
+    std::shared_ptr<RebootStep> reboot;     // one of the runner's steps
     std::shared_ptr<ProjectCopies> copies;  // another one, or null
-    std::shared_ptr<LentVolumes> lent;  // another, or null
-    std::string container_id;            // of an attachment
-    bool lacks_login = false;            // it is from the task log, which keeps no logins
+    std::shared_ptr<LentVolumes> lent;      // another, or null
+    std::string container_id;               // of an attachment
+    bool lacks_login = false;               // it is from the task log, which keeps no logins
     conditions::SlotVolumes slot_volumes = conditions::SlotVolumes::kNo;
     conditions::HookProgress hooks = conditions::HookProgress::kNone;
     bool external = false;               // see HasExternalTasks

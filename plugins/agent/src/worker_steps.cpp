@@ -66,7 +66,7 @@ TaskSteps Worker::MakeSteps(const Entry& entry, const pb::Task& task) {
       condition(&Worker::CheckLogin),
       condition(&Worker::CheckRestartIsStored),
       condition(&Worker::CheckAttachable),
-      entry.lent,  // the volumes of its `volumes_from` exist
+      entry.lent,           // the volumes of its `volumes_from` exist
       parts_.volume_users,  // no operation, such as an import, has locked its local volumes
       sharing_,             // it is known which executor has each of its local volumes
       parts_.volumes,       // its cluster volumes are mounted

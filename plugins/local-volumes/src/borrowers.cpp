@@ -61,11 +61,11 @@ constraint::Affinity WithLenders(constraint::Affinity own, const Task& task, con
     std::vector<std::string> common = nodes;
     std::erase_if(common, [&own](const std::string& id) { return !own.Has(id); });
     const bool is_torn = own.required && common.empty() && !nodes.empty();
-    own.reason = fmt::format(
-        "it mounts the volumes of service {}, {}", lender.service,
-        nodes.empty() ? "which has no task on any node"
-        : is_torn     ? "but its other data is on another node; see `swarmctl volume ls`"
-                      : "so it needs that service's node");
+    own.reason =
+        fmt::format("it mounts the volumes of service {}, {}", lender.service,
+                    nodes.empty() ? "which has no task on any node"
+                    : is_torn ? "but its other data is on another node; see `swarmctl volume ls`"
+                              : "so it needs that service's node");
     own.nodes = std::move(own.required || !common.empty() ? common : nodes);
     own.required = true;
     // No event of this task tells that the lender has moved.
