@@ -67,6 +67,11 @@ Status ConvertNetworking(Conversion& all, ServiceDraft& service);
 Status ConvertMounts(Conversion& all, ServiceDraft& service);
 Status ConvertPrivileges(Conversion& all, ServiceDraft& service);
 Status ConvertBuild(Conversion& all, ServiceDraft& service);
+Status ConvertContainerKeys(Conversion& all, ServiceDraft& service);
+
+// container_keys.cpp: sets a member of option::kContainerKey, or fails at the place of `given`.
+Status SetContainerKey(ServiceDraft& service, const Fields& given, const std::string& member,
+                       const std::string& value);
 
 // aliases.cpp: call it when all services have their networks and their `depends_on`.
 Status ConvertAliases(Conversion& all, Drafts& drafts);

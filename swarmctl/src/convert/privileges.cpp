@@ -76,61 +76,101 @@ Status ConvertSecurityOption(Conversion& all, const Fields& option, ServiceDraft
     out->set_no_new_privileges(word != "false" && word != "f" && word != "0");
   } else if (name == "apparmor" && value == "unconfined") {
     out->mutable_apparmor()->set_mode(pb::Privileges::AppArmorOpts::DISABLED);
+  } else if (name == "apparmor" || name == "systempaths") {
+    // The executor oci has its own version of Docker's default profile.
+    if (value != "docker-default") return SetContainerKey(service, option, name, value);
   } else if (name != "label" || !SetSelinuxOption(value, out)) {
-    all.Warn(option,
-             service.Path("security_opt") + ": " + option.text() +
-                 " has no effect in a swarm, so the node's default applies; a service can have "
-                 "no-new-privileges, seccomp, label and apparmor=unconfined");
+    return option.Error(service.Path("security_opt") + ": " + option.text() +
+                        " cannot work in a swarm; a service can have no-new-privileges, seccomp, "
+                        "apparmor, systempaths, and label with disable, user, role, type or level");
   }
   return Status::Ok();
 }
 
-void ConvertDevices(ServiceDraft& service) {
-  std::vector<std::string> devices;
-  for (const config::Node& item : service.fields["devices"].items()) {
-    const Fields device(item);
-    std::string& text = devices.emplace_back(device["source"].text());
-    const std::string& target = device["target"].text();
-    const std::string& permissions = device["permissions"].text();
-    if (!target.empty() && target != text) text += ":" + target;
-    if (!permissions.empty() && permissions != "rwm") text += ":" + permissions;
+// What the keys `devices`, `gpus` and `reservations.devices` ask for together.
+struct WantedDevices {
+  std::vector<std::string> paths;
+  std::vector<std::string> cdi_names;
+  std::vector<Fields> gpus;
+};
+
+void AddListedDevice(const Fields& device, WantedDevices* out) {
+  std::string text = device["source"].text();
+  const std::string& target = device["target"].text();
+  const std::string& permissions = device["permissions"].text();
+  // The reader has split a CDI name with a colon, such as nvidia.com/gpu=0:1, in the same way.
+  if (!target.empty() && target != text) text += ":" + target;
+  if (!text.starts_with('/') && text.contains('=')) return out->cdi_names.push_back(text);
+  if (!permissions.empty() && permissions != "rwm") text += ":" + permissions;
+  out->paths.push_back(text);
+}
+
+Status AddRequestedDevice(const Fields& request, bool is_gpu, WantedDevices* out) {
+  const std::string& driver = request["driver"].text();
+  if (driver == "cdi") {
+    const auto names = request["device_ids"].items();
+    if (names.empty()) return request.Error("the driver cdi needs the names under device_ids");
+    for (const config::Node& name : names) out->cdi_names.push_back(name.scalar);
+    return Status::Ok();
   }
-  if (!devices.empty()) option::kDevices.Set(service.labels(), Join(devices, ","));
+  if (!driver.empty() && driver != "nvidia")
+    return request["driver"].Error("a device's driver must be nvidia or cdi, not " + driver);
+  constexpr std::string_view kOfGpus[] = {"gpu",      "nvidia",  "compute", "compat32",
+                                          "graphics", "utility", "video",   "display"};
+  const auto capabilities = request["capabilities"].items();
+  const bool fits = std::ranges::all_of(capabilities, [&](const config::Node& one) {
+    return std::ranges::contains(kOfGpus, one.scalar);
+  });
+  if (!fits || (capabilities.empty() && !is_gpu)) {
+    return request.Error(
+        "only devices with the capability gpu, or one of NVIDIA's, can be reserved; name others "
+        "with the driver cdi");
+  }
+  out->gpus.push_back(request);
+  return Status::Ok();
 }
 
 // The GPU label holds a single request, so the file's requests are added up.
-Status ConvertGpus(ServiceDraft& service) {
-  std::vector<Fields> requests;
-  for (const config::Node& item : service.fields["gpus"].items()) requests.emplace_back(item);
-  const Fields reserved = service.fields["deploy"]["resources"]["reservations"]["devices"];
-  for (const config::Node& item : reserved.items()) {
-    const Fields& request = requests.emplace_back(item);
-    if (std::ranges::count(request["capabilities"].items(), "gpu", &config::Node::scalar) == 0) {
-      return request.Error("only devices with the capability gpu can be reserved");
-    }
-  }
-  if (requests.empty()) return Status::Ok();
+Status ConvertGpus(const std::vector<Fields>& requests, ServiceDraft& service) {
   std::vector<std::string> ids;
+  std::set<std::string> capabilities;
   std::int64_t count = 0;
   bool every = false;
   for (const Fields& request : requests) {
+    for (const config::Node& one : request["capabilities"].items()) capabilities.insert(one.scalar);
     for (const config::Node& id : request["device_ids"].items()) ids.push_back(id.scalar);
     if (!request["device_ids"].items().empty()) continue;
     const std::int64_t asked = request["count"].integer(-1);
     every |= asked < 0;
     count += std::clamp<std::int64_t>(asked, 0, INT32_MAX);
   }
+  if (!every && count == 0 && ids.empty()) return Status::Ok();
   if (!every && count > 0 && !ids.empty()) {
     return requests.back().Error(
         "a service asks for GPUs either by count or by device_ids; use one of them");
   }
-  if (every) {
-    option::kGpus.Set(service.labels(), "all");
-  } else if (count > 0 || !ids.empty()) {
-    option::kGpus.Set(service.labels(),
-                      ids.empty() ? std::to_string(count) : "device=" + Join(ids, ","));
+  const std::string some = ids.empty() ? std::to_string(count) : "device=" + Join(ids, ",");
+  option::kGpus.Set(service.labels(), every ? "all" : some);
+  capabilities.erase("gpu");
+  if (capabilities.empty()) return Status::Ok();
+  return SetContainerKey(service, requests.back(), "gpu_capabilities", Join(capabilities, ","));
+}
+
+Status ConvertDevices(ServiceDraft& service) {
+  WantedDevices wanted;
+  for (const config::Node& item : service.fields["devices"].items())
+    AddListedDevice(Fields(item), &wanted);
+  for (const config::Node& item : service.fields["gpus"].items())
+    SWARM_RETURN_IF_ERROR(AddRequestedDevice(Fields(item), /*is_gpu=*/true, &wanted));
+  const Fields reserved = service.fields["deploy"]["resources"]["reservations"]["devices"];
+  for (const config::Node& item : reserved.items())
+    SWARM_RETURN_IF_ERROR(AddRequestedDevice(Fields(item), /*is_gpu=*/false, &wanted));
+  if (!wanted.paths.empty()) option::kDevices.Set(service.labels(), Join(wanted.paths, ","));
+  if (!wanted.cdi_names.empty()) {
+    SWARM_RETURN_IF_ERROR(
+        SetContainerKey(service, service.fields, "cdi_devices", Join(wanted.cdi_names, ",")));
   }
-  return Status::Ok();
+  return ConvertGpus(wanted.gpus, service);
 }
 
 }  // namespace
@@ -143,8 +183,7 @@ Status ConvertPrivileges(Conversion& all, ServiceDraft& service) {
     SWARM_RETURN_IF_ERROR(ConvertSecurityOption(all, Fields(option), service));
   }
   if (service.fields["privileged"].flag()) option::kPrivileged.Set(service.labels(), "true");
-  ConvertDevices(service);
-  return ConvertGpus(service);
+  return ConvertDevices(service);
 }
 
 }  // namespace swarm::ctl::convert

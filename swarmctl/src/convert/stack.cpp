@@ -28,7 +28,7 @@ Status ConvertService(Conversion& all, ServiceDraft& service) {
   model::SetStack(all.stack.name, service.labels());
   NoteKeyPlaces(service);
   for (const auto part : {ConvertBuild, ConvertContainer, ConvertDeployment, ConvertNetworking,
-                          ConvertMounts, ConvertPrivileges}) {
+                          ConvertMounts, ConvertPrivileges, ConvertContainerKeys}) {
     SWARM_RETURN_IF_ERROR(part(all, service));
   }
   return Status::Ok();
