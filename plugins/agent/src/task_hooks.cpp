@@ -13,7 +13,6 @@
 #include "swarm/task_access.h"
 #include "task_io/messages.h"
 #include "task_io/privileged_exec.h"
-#include "task_io/processes.h"
 #include "task_runner.h"
 
 namespace swarm::agent {
@@ -177,12 +176,13 @@ Async<Status> TaskHooks::RunOne(const model::Hook& hook, const std::string& name
 }
 
 Async<bool> TaskHooks::HasExited() {
-  auto* processes = dynamic_cast<task_io::TaskProcesses*>(task_->controller());
-  if (processes == nullptr) co_return false;
-  const Future<Result<std::vector<int>>> listed;
-  processes->ListProcesses(listed.Callback());
-  const Result<std::vector<int>> found = co_await listed;
-  co_return found.status().code() == Code::kFailedPrecondition;
+  // Unlike the container's status, this is current even if no operation is under way.
+  auto* source = dynamic_cast<UsageSource*>(task_->controller());
+  if (source == nullptr) co_return false;
+  const Future<Result<TaskUsage>> sampled;
+  source->Usage(sampled.Callback());
+  const Result<TaskUsage> usage = co_await sampled;
+  co_return usage.status().code() == Code::kFailedPrecondition;
 }
 
 void TaskHooks::Store(HookProgress progress) {

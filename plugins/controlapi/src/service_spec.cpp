@@ -6,6 +6,8 @@
 
 #include "durations.h"
 #include "errors.h"
+#include "model/hooks.h"
+#include "model/lenders.h"
 #include "model/option_check.h"
 #include "privileges/publish_addresses.h"
 #include "service/validation.h"
@@ -73,10 +75,17 @@ Status CheckEndpoint(const pb::ServiceSpec& spec) {
   return Status::Ok();
 }
 
+Status CheckOwnOptions(const pb::ServiceSpec& spec) {
+  SWARM_RETURN_IF_ERROR(model::OptionCheck(model::Of(spec), "").Finish());
+  for (const auto time : {model::HookTime::kPostStart, model::HookTime::kPreStop})
+    SWARM_RETURN_IF_ERROR(model::HooksOf(time, spec.task().container()).status());
+  return model::LendersOf(model::Of(spec)).status();
+}
+
 // Checks the options that need no plugin. A wrong value that another manager has stored must not
 // block a change, so only new values count.
 Status CheckOptions(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
-  Status all = model::OptionCheck(model::Of(spec), "").Finish();
+  Status all = CheckOwnOptions(spec);
   if (all.ok() || stored == nullptr) return all;
   pb::ServiceSpec changed = spec;
   for (const option::Declaration* one : option::All()) {
@@ -86,7 +95,7 @@ Status CheckOptions(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) 
     one->Erase(changed.mutable_annotations()->mutable_labels());
     one->Erase(changed.mutable_task()->mutable_container()->mutable_labels());
   }
-  return model::OptionCheck(model::Of(changed), "").Finish();
+  return CheckOwnOptions(changed);
 }
 
 }  // namespace
