@@ -41,9 +41,8 @@ std::span<const Row> Table() {
   using enum Shape;
   using enum Merging;
   constexpr std::int64_t kMaxInt32 = std::numeric_limits<std::int32_t>::max();
-  constexpr std::string_view kFoundByName =
-      "services on one network find each other by their names and aliases";
-  constexpr std::string_view kAssigned = "the cluster assigns addresses; use names";
+  constexpr std::string_view kDerivedMac =
+      "a MAC address follows from the IPv4 address; for a constant one, set ipv4_address";
   constexpr std::string_view kNotRun = "the command is not run; put it into the entrypoint";
   constexpr std::string_view kBuildYourself = "build the image yourself if it needs this";
   static constexpr Row kRows[] = {
@@ -134,7 +133,7 @@ std::span<const Row> Table() {
       Row("services.extends", kMap).Short("service"),
       Row("services.extends.service", kText).Required(),
       Row("services.extends.file", kText).Path(),
-      Row("services.external_links", kTexts).Refused(kFoundByName),
+      Row("services.external_links", kTexts),
       Row("services.extra_hosts", kHosts),
       Row("services.gpus", kGpus).Like("services.deploy.resources.reservations.devices"),
       Row("services.group_add", kTexts).OrOne(),
@@ -157,7 +156,7 @@ std::span<const Row> Table() {
       Row("services.logging", kMap).Merges(kLogging),
       Row("services.logging.driver", kText),
       Row("services.logging.options", kOptions),
-      Row("services.mac_address", kText).Refused(kAssigned),
+      Row("services.mac_address", kText).Refused(kDerivedMac),
       Row("services.mem_limit", kSize),
       Row("services.mem_reservation", kSize),
       Row("services.mem_swappiness", kInteger).Range(-1),
@@ -169,14 +168,17 @@ std::span<const Row> Table() {
       Row("services.networks", kNames),
       Row("services.networks.aliases", kTexts).OrOne(),
       Row("services.networks.driver_opts", kOptions),
-      Row("services.networks.gw_priority", kNumber).Refused("remove it"),
-      Row("services.networks.interface_name", kText).Refused("remove it"),
-      Row("services.networks.ipv4_address", kText).Refused(kAssigned),
-      Row("services.networks.ipv6_address", kText).Refused(kAssigned),
-      Row("services.networks.link_local_ips", kTexts).Refused(kAssigned),
-      Row("services.networks.mac_address", kText).Refused(kAssigned),
-      Row("services.networks.priority", kNumber).Refused("remove it"),
-      Row("services.networks.use_service_name_alias", kBoolean).Refused("remove it").Unless("true"),
+      Row("services.networks.gw_priority", kNumber),
+      Row("services.networks.interface_name", kText)
+          .Refused("interfaces are named eth0, eth1 and so on; find one by its address"),
+      Row("services.networks.ipv4_address", kText),
+      Row("services.networks.ipv6_address", kText)
+          .Refused("an IPv6 address ends with the IPv4 address; choose that with ipv4_address"),
+      Row("services.networks.link_local_ips", kTexts)
+          .Refused("a task has one address on a network; choose it with ipv4_address"),
+      Row("services.networks.mac_address", kText).Refused(kDerivedMac),
+      Row("services.networks.priority", kNumber).Harmless(),
+      Row("services.networks.use_service_name_alias", kBoolean),
       Row("services.oom_kill_disable", kBoolean)
           .Refused("cgroup v2 cannot turn the OOM killer off; use oom_score_adj: -1000")
           .Unless("false"),
@@ -352,7 +354,7 @@ std::span<const Row> Table() {
       Row("networks.internal", kBoolean),
       Row("networks.ipam", kMap),
       Row("networks.ipam.config", kMaps).Merges(kBySubnet),
-      Row("networks.ipam.config.aux_addresses", kOptions).Refused("remove it"),
+      Row("networks.ipam.config.aux_addresses", kOptions),
       Row("networks.ipam.config.gateway", kText),
       Row("networks.ipam.config.ip_range", kText),
       Row("networks.ipam.config.subnet", kText),

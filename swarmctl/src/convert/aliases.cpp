@@ -1,4 +1,4 @@
-// The keys `container_name` and `links`, which become aliases of services.
+// The keys `container_name` and `links`, which become aliases of services, and `external_links`.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -20,18 +20,28 @@ void AddAlias(const std::string& name, pb::NetworkAttachmentConfig* use) {
   if (std::ranges::count(use->aliases(), name) == 0) use->add_aliases(name);
 }
 
-void AddContainerName(Conversion& all, ServiceDraft& service) {
-  const Fields name = service.fields["container_name"];
-  if (name.text().empty()) return;
-  bool added = false;
+void AddContainerName(ServiceDraft& service) {
+  const std::string& name = service.fields["container_name"].text();
+  if (name.empty()) return;
+  option::kContainerName.Set(service.container().mutable_labels(), name);
   for (auto& use : *service.task().mutable_networks()) {
-    if (!TakesAliases(use.target())) continue;
-    AddAlias(name.text(), &use);
-    added = true;
+    if (TakesAliases(use.target())) AddAlias(name, &use);
   }
-  if (added) return;
-  all.Warn(name, service.Path("container_name") +
-                     " has no effect, because the service is not on a network with DNS names");
+}
+
+// A link to a container on a shared network only adds a name for it. Without a second name, it
+// asks for nothing.
+Status CheckExternalLinks(const ServiceDraft& service) {
+  for (const config::Node& item : service.fields["external_links"].items()) {
+    const Fields link(item);
+    const std::string container = link.text().substr(0, link.text().find(':'));
+    const std::string name = link.text().substr(link.text().find(':') + 1);
+    if (name == container) continue;
+    return link.Error(absl::StrCat(service.Path("external_links"), " cannot give ", container,
+                                   " another name; add ", name,
+                                   " to its own aliases on the shared network"));
+  }
+  return Status::Ok();
 }
 
 // `link` is "SERVICE" or "SERVICE:NAME".
@@ -52,7 +62,10 @@ Status AddLink(Conversion& all, const Fields& link, ServiceDraft& service, Draft
   if (key != service.key) service.out.needs.try_emplace(key, Need{link.place()});
   bool added = false;
   for (auto& use : *linked->second.task().mutable_networks()) {
-    if (!owners[{use.target(), ToLower(service.key)}].contains(service.key)) continue;
+    if (!TakesAliases(use.target()) ||
+        !std::ranges::contains(service.task().networks(), use.target(),
+                               &pb::NetworkAttachmentConfig::target))
+      continue;
     // Under Compose only the linking container knows the link's name. Here the name is an alias
     // that the whole network sees, so it must not name another service already.
     std::set<std::string>& named = owners[{use.target(), ToLower(name)}];
@@ -77,7 +90,8 @@ Status AddLink(Conversion& all, const Fields& link, ServiceDraft& service, Draft
 Status ConvertAliases(Conversion& all, Drafts& drafts) {
   NameOwners owners;
   for (auto& [key, service] : drafts) {
-    AddContainerName(all, service);
+    SWARM_RETURN_IF_ERROR(CheckExternalLinks(service));
+    AddContainerName(service);
     for (const auto& use : service.task().networks()) {
       for (const std::string& name : use.aliases()) {
         owners[{use.target(), ToLower(name)}].insert(key);

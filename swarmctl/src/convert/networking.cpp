@@ -1,8 +1,13 @@
-// The keys `networks`, `network_mode` and `ports` of a service.
+// The keys `networks`, `network_mode`, `ports` and `expose` of a service.
 #include <algorithm>
+#include <cstdlib>
+#include <map>
 
+#include "base/strings.h"
 #include "convert/conversion.h"
 #include "convert/ports.h"
+#include "model/compose_view.h"
+#include "model/networking.h"
 #include "model/options.h"
 #include "privileges/publish_addresses.h"
 
@@ -14,7 +19,15 @@ void Attach(const StackNetwork& network, const Fields& options, ServiceDraft& se
   pb::NetworkAttachmentConfig* use = service.task().add_networks();
   use->set_target(name);
   options["aliases"].AppendTo(use->mutable_aliases());
-  if (TakesAliases(name)) use->add_aliases(service.key);
+  if (options["use_service_name_alias"].text() == "false") {
+    option::Labels* labels = service.container().mutable_labels();
+    const std::string* earlier = option::kWithoutAlias.TextIn(*labels);
+    option::kWithoutAlias.Set(labels, earlier != nullptr ? *earlier + "," + name : name);
+  } else if (TakesAliases(name)) {
+    use->add_aliases(service.key);
+  }
+  if (const std::string& address = options["ipv4_address"].text(); !address.empty())
+    use->add_addresses(address);
   options["driver_opts"].InsertInto(use->mutable_driver_attachment_opts());
 }
 
@@ -31,6 +44,39 @@ Status JoinNetwork(Conversion& all, const std::string& key, const Fields& option
     if (!defined) network->second.place = service.out.place;
   }
   Attach(network->second, options, service);
+  const Status fixed = model::CheckFixedAddresses(model::Of(service.out.spec));
+  return fixed.ok() ? fixed : options["ipv4_address"].Error(fixed.message());
+}
+
+// Among networks with the same gw_priority, the first name wins. If all have the same, the node
+// chooses.
+void ChooseGatewayNetwork(Conversion& all, ServiceDraft& service) {
+  std::map<std::string, double> priorities;
+  for (const config::Entry& entry : service.fields["networks"].entries()) {
+    const pb::NetworkSpec& network = all.stack.networks.at(entry.key).spec;
+    if (network.internal()) continue;
+    priorities[network.annotations().name()] =
+        std::strtod(Fields(entry.value)["gw_priority"].text().c_str(), nullptr);
+  }
+  const auto priority_of = [](const auto& one) { return one.second; };
+  const auto best = std::ranges::max_element(priorities, {}, priority_of);
+  if (best != std::ranges::min_element(priorities, {}, priority_of))
+    option::kGatewayNetwork.Set(service.container().mutable_labels(), best->first);
+}
+
+Status ConvertExpose(ServiceDraft& service) {
+  std::vector<std::string> ports;
+  for (const config::Node& item : service.fields["expose"].items()) {
+    const Fields port(item);
+    if (port.text().contains(',') || !model::ParseExposedPorts(port.text())) {
+      return port.Error(service.Path("expose") +
+                        ": write a port such as 80, 53/udp or 9000-9010, not " + port.text());
+    }
+    ports.push_back(port.text());
+  }
+  std::ranges::sort(ports);
+  if (!ports.empty())
+    option::kExpose.Set(service.container().mutable_labels(), base::Join(ports, ","));
   return Status::Ok();
 }
 
@@ -93,6 +139,7 @@ Status ConvertPorts(Conversion& all, ServiceDraft& service) {
 
 Status ConvertNetworking(Conversion& all, ServiceDraft& service) {
   SWARM_RETURN_IF_ERROR(ConvertPorts(all, service));
+  SWARM_RETURN_IF_ERROR(ConvertExpose(service));
   const Fields mode = service.fields["network_mode"];
   if (NamesOtherService(mode)) return Status::Ok();
   if (!mode.text().empty()) return ConvertNetworkMode(all, mode, service);
@@ -101,6 +148,7 @@ Status ConvertNetworking(Conversion& all, ServiceDraft& service) {
   for (const config::Entry& entry : networks) {
     SWARM_RETURN_IF_ERROR(JoinNetwork(all, entry.key, Fields(entry.value), service));
   }
+  ChooseGatewayNetwork(all, service);
   auto* uses = service.task().mutable_networks();
   std::sort(uses->begin(), uses->end(),
             [](const auto& a, const auto& b) { return a.target() < b.target(); });

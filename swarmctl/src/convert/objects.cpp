@@ -190,6 +190,7 @@ StackNetwork ToNetwork(const std::string& stack, const std::string& key, const F
     subnet->set_subnet(pool["subnet"].text());
     subnet->set_range(pool["ip_range"].text());
     subnet->set_gateway(pool["gateway"].text());
+    pool["aux_addresses"].InsertInto(subnet->mutable_reserved());
   }
   return out;
 }

@@ -50,7 +50,10 @@ void Inherit(const StackService& service, ServiceDraft& step) {
   *step.task().mutable_placement() = task.placement();
   *step.task().mutable_networks() = task.networks();
   // The step must get none of the service's traffic.
-  for (auto& use : *step.task().mutable_networks()) use.clear_aliases();
+  for (auto& use : *step.task().mutable_networks()) {
+    use.clear_aliases();
+    use.clear_addresses();
+  }
 }
 
 // Warns of the service's anonymous volumes, which a step cannot see from its own container. Fails
