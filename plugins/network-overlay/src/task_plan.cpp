@@ -1,7 +1,5 @@
 #include "task_plan.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -14,7 +12,9 @@
 #include "conditions/task_notes.h"
 #include "engine_resolver.h"
 #include "mesh/ports.h"
+#include "model/compose_view.h"
 #include "model/namespaces.h"
+#include "model/networking.h"
 #include "model/service.h"
 #include "packet_sizes.h"
 #include "privileges/labels.h"
@@ -112,17 +112,6 @@ Status PlanHostPorts(const pb::Task& task, TaskPlan* out) {
   return Status::Ok();
 }
 
-// Compose calls the container of the task shop_db.1 "shop-db-1". Empty if the task has no such
-// name.
-std::string ContainerNameInCompose(const pb::Task& task) {
-  const model::Workload service = model::Of(task);
-  const std::string& stack = service.stack();
-  if (!service.Has(option::kProjectNode) || stack.empty() ||
-      !service.name().starts_with(stack + "_"))
-    return "";
-  return fmt::format("{}-{}-{}", stack, service.name().substr(stack.size() + 1), task.slot());
-}
-
 Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& attachment) {
   const pb::Task& task = request.task;
   Endpoint out;
@@ -135,13 +124,15 @@ Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& 
     if (virtual_ip.network_id() == out.network) out.virtual_ip = WithoutPrefix(virtual_ip.addr());
   }
   out.task_names = request.names;
-  if (std::string name = ContainerNameInCompose(task); !name.empty())
+  const bool in_project = model::Of(task).Has(option::kProjectNode);
+  if (std::string name = model::NameInCompose(task); in_project && !name.empty())
     out.task_names.push_back(std::move(name));
   // Docker Engines read `aliases` only for the tasks of services.
   auto& aliases = task.spec().has_attachment() ? out.task_names : out.aliases;
   aliases.insert(aliases.end(), attachment.aliases().begin(), attachment.aliases().end());
   out.on_swarmd = true;
-  out.calls_as_service = model::Of(task).Has(option::kProjectNode);
+  // Peers know a task with a fixed address by that address.
+  out.calls_as_service = in_project && !model::HasFixedAddress(model::Of(task));
   return out;
 }
 
@@ -251,15 +242,17 @@ std::vector<std::string> TaskPlan::SearchOrder() const {
 // network can disturb each other's traffic, so a network of the task's own stack is preferred.
 std::optional<std::size_t> TaskPlan::EgressNetwork() const {
   if (stack.empty() || ipv6 || other_networks) return std::nullopt;
-  for (const bool own : {true, false}) {
-    for (std::size_t i = 0; i < networks.size(); ++i) {
-      const OverlayNetwork& network = networks[i].network;
-      if (networks[i].of_own_stack == own && !network.internal && network.subnets.size() == 1 &&
-          network.mtu <= kEthernetMtu)
-        return i;
-    }
+  std::optional<std::size_t> best;
+  const auto rank = [this](std::size_t i) {
+    return std::pair(networks[i].network.name == gateway_network, networks[i].of_own_stack);
+  };
+  for (std::size_t i = 0; i < networks.size(); ++i) {
+    const OverlayNetwork& network = networks[i].network;
+    if (!network.internal && network.subnets.size() == 1 && network.mtu <= kEthernetMtu &&
+        (!best || rank(i) > rank(*best)))
+      best = i;
   }
-  return std::nullopt;
+  return best;
 }
 
 bool HasOverlay(const pb::Task& task) {
@@ -349,6 +342,7 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
       !conditions::NoteOf(task.annotations(), conditions::SlotNote::kAwaitsPorts).empty();
   out.reachable_while_stopping = !model::StackOf(task).empty();
   out.stack = model::StackOf(task);
+  out.gateway_network = model::Of(task).Value(option::kGatewayNetwork);
   if (const auto sources = conditions::NamespaceSourcesOf(task);
       sources && sources->at(std::to_underlying(model::Namespace::kNetwork))) {
     // Otherwise the devices belong to a joiner, which may be a VPN too.

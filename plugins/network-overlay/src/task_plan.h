@@ -26,8 +26,9 @@ struct TaskPlan {
   std::vector<pb::PortConfig> host_ports;
   // One entry for each of `host_ports`, in the form of PublishedService::address.
   std::vector<std::string> host_addresses;
-  std::string stack;    // empty if the task belongs to no stack
-  std::string service;  // the service's name
+  std::string stack;            // empty if the task belongs to no stack
+  std::string service;          // the service's name
+  std::string gateway_network;  // the name in option::kGatewayNetwork, or empty
   std::vector<std::string> name_servers;
   std::string resolv_conf;
   std::string health_command;  // truncated, and in lower case
