@@ -616,11 +616,51 @@ TEST_F(StackCommandTest, RemovalWithoutANameTakesOnlyTheStackOfTheFiles) {
       "name: s\nservices: {a: {image: i}, b: {image: '${TAG:?}', profiles: [p]}}";
   EXPECT_THAT(refusal(), HasSubstr("the files cannot be read"));
   EXPECT_EQ(Run({"stack", "services", "-q"}).out, "s_a\ns_b\n");
-  files_[".env"] = "TAG=i\nCOMPOSE_PROJECT_NAME=test";
-  EXPECT_THAT(refusal(), HasSubstr("names another stack, test"));
   files_[".env"] = "TAG=i";
   EXPECT_THAT(refusal({"stack", "rm", ""}), HasSubstr("is empty"));
   EXPECT_THAT(Run({"stack", "rm"}).out, HasSubstr("service s_b removed"));
+}
+
+TEST_F(StackCommandTest, AStackWithTheProjectsFormerNameIsNotDeployedAgain) {
+  // This manager lists every service for every stack, so the test hides them from the new name.
+  const auto deploy_unnamed = [this] {
+    auto& list = manager_->answers["ListServices"];
+    list = [all = list](const Payload& request) -> Result<Payload> {
+      for (const auto& [key, value] :
+           (*request.As<pb::ListServicesRequest>())->filters().labels()) {
+        if (value == "staging") return Payload::Of(pb::ListServicesResponse());
+      }
+      return all(request);
+    };
+    return Run({"stack", "deploy", "-c", "/c.yaml", "--dry-run"}).err;
+  };
+  const auto hint = HasSubstr("update that stack with `swarmctl stack deploy s`");
+  const std::string file = "name: s\nservices: {a: {image: i}}";
+  ASSERT_EQ(Deploy(file).exit_code, 0);
+  files_["/.env"] = "COMPOSE_PROJECT_NAME=staging";
+  EXPECT_THAT(deploy_unnamed(), Not(hint)) << "the stack came from another checkout";
+  option::kDefinedIn.Erase(
+      services_["s_a"].mutable_spec()->mutable_annotations()->mutable_labels());
+  EXPECT_THAT(deploy_unnamed(), hint);
+  ASSERT_EQ(Deploy(file).exit_code, 0);
+  EXPECT_THAT(deploy_unnamed(), hint);
+}
+
+TEST_F(StackCommandTest, TheNameVariableDoesNotSwapAVolume) {
+  const auto file = [](const std::string& name) {
+    return "services: {a: {image: i, volumes: ['v:/v']}}\nvolumes: {v: {name: '" + name + "_v'}}";
+  };
+  files_["/.env"] = "COMPOSE_PROJECT_NAME=shop";
+  ASSERT_EQ(Deploy(file("shop")).exit_code, 0);
+  EXPECT_THAT(Deploy(file("${COMPOSE_PROJECT_NAME}")).err, HasSubstr("s_v in place of shop_v"));
+  EXPECT_THAT(written_, IsEmpty());
+}
+
+TEST_F(ProjectLabelTest, ALabelThatNamesAMachineGoesWithItsLine) {
+  Deploy("services: {a: {image: i, labels: {swarm.machine: m}}}");
+  ASSERT_TRUE(model::Of(services_.at("s_a")).Has(option::kMachine));
+  Deploy("services: {a: {image: i}}");
+  EXPECT_FALSE(model::Of(services_.at("s_a")).Has(option::kMachine));
 }
 
 TEST_F(StackCommandTest, AServiceIsFoundByItsContainerNameIfNoOtherHasIt) {
