@@ -44,6 +44,9 @@ KINDS = {
     "with volumes": lambda service: bool(service["volumes"]),
     "without volumes": lambda service: not service["volumes"],
 }
+# None of these may change what the other keys mean.
+UNRELATED_KEYS = [{}, {"deploy": {"labels": {"team": "shop"}}}, {"deploy": {"endpoint_mode": "vip"}},
+                  {"labels": {"team": "shop"}}]
 # What may differ: (observation, steps, kind of service). docs/reference/compose.md sums it up.
 DIFFERENCES = [
     # Starts a new container.
@@ -96,6 +99,8 @@ def generate(seed, first_port):
                 services[other]["healthcheck"] = {"test": "test -e /dev/shm/ready", "interval": "2s",
                                                   "retries": 100}
         services[key] = {name: value for name, value in service.items() if value is not None}
+    for service in services.values():
+        service |= dice.choice(UNRELATED_KEYS)
     return services
 
 
