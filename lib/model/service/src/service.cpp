@@ -175,8 +175,7 @@ bool Service::HasVisitors() const {
 
 bool Service::HoldsSomethingAlone() const {
   return !DataAllowsTwoTasks() || HasHostPort() || !Value(option::kDevices).empty() ||
-         !Value(option::kGpus).empty() || !AllowsOverlap(*this) ||
-         std::ranges::any_of(task().networks(), [](auto& use) { return !use.addresses().empty(); });
+         !Value(option::kGpus).empty() || !AllowsOverlap(*this);
 }
 
 bool Service::MovesWithoutGap() const {
