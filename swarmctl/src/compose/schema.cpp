@@ -23,6 +23,7 @@ struct Row : Key {
   constexpr Row Words(std::string_view all) const { return With(&Key::words, all); }
   constexpr Row Short(std::string_view key) const { return With(&Key::short_key, key); }
   constexpr Row Like(std::string_view other) const { return With(&Key::like, other); }
+  constexpr Row Only(std::string_view names) const { return With(&Key::only, names); }
   constexpr Row OrOne() const { return With(&Key::or_one, true); }
   constexpr Row Required() const { return With(&Key::required, true); }
   constexpr Row Range(std::int64_t least, std::int64_t most = Key().max) const {
@@ -43,8 +44,18 @@ std::span<const Row> Table() {
   constexpr std::int64_t kMaxInt32 = std::numeric_limits<std::int32_t>::max();
   constexpr std::string_view kDerivedMac =
       "a MAC address follows from the IPv4 address; for a constant one, set ipv4_address";
-  constexpr std::string_view kNotRun = "the command is not run; put it into the entrypoint";
   constexpr std::string_view kBuildYourself = "build the image yourself if it needs this";
+  // The keys that describe one container, without those for a service's ports, order and replicas.
+  constexpr std::string_view kKeysOfContainer =
+      "annotations blkio_config cap_add cap_drop cgroup cgroup_parent command configs cpu_count "
+      "cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset "
+      "credential_spec device_cgroup_rules devices dns dns_opt dns_search domainname entrypoint "
+      "env_file environment extra_hosts gpus group_add hostname image init ipc isolation "
+      "label_file labels logging mac_address mem_limit mem_reservation mem_swappiness "
+      "memswap_limit models network_mode networks oom_kill_disable oom_score_adj pid pids_limit "
+      "platform privileged pull_policy pull_refresh_after read_only runtime secrets security_opt "
+      "shm_size stop_grace_period stop_signal storage_opt sysctls tmpfs ulimits umask "
+      "use_api_socket user userns_mode uts volumes volumes_from working_dir";
   static constexpr Row kRows[] = {
       Row("version", kText),
       Row("name", kText),
@@ -102,7 +113,7 @@ std::span<const Row> Table() {
       Row("services.depends_on.condition", kWord)
           .Words("service_started service_healthy service_completed_successfully"),
       Row("services.depends_on.required", kBoolean),
-      Row("services.depends_on.restart", kBoolean).Refused("remove it").Unless("false"),
+      Row("services.depends_on.restart", kBoolean).Unless("false"),
       Row("services.develop", kMap).Harmless(),
       Row("services.develop.watch", kMaps),
       Row("services.develop.watch.action", kWord)
@@ -194,21 +205,15 @@ std::span<const Row> Table() {
       Row("services.ports.protocol", kText),
       Row("services.ports.published", kPort),
       Row("services.ports.target", kPort).Required(),
-      Row("services.post_start", kMaps).Refused(kNotRun),
+      Row("services.post_start", kMaps),
       Row("services.post_start.command", kCommand).Merges(kWhole).Required(),
       Row("services.post_start.environment", kPairs),
       Row("services.post_start.privileged", kBoolean),
       Row("services.post_start.user", kText),
       Row("services.post_start.working_dir", kText),
-      Row("services.pre_start", kMaps),
-      Row("services.pre_start.command", kCommand).Merges(kWhole),
-      Row("services.pre_start.environment", kPairs),
-      Row("services.pre_start.image", kText),
+      Row("services.pre_start", kMaps).Like("services").Only(kKeysOfContainer),
       Row("services.pre_start.per_replica", kBoolean),
-      Row("services.pre_start.privileged", kBoolean),
-      Row("services.pre_start.user", kText),
-      Row("services.pre_start.working_dir", kText),
-      Row("services.pre_stop", kMaps).Like("services.post_start").Refused(kNotRun),
+      Row("services.pre_stop", kMaps).Like("services.post_start"),
       Row("services.privileged", kBoolean),
       Row("services.profiles", kTexts),
       Row("services.provider", kMap)
@@ -260,8 +265,7 @@ std::span<const Row> Table() {
       Row("services.volumes.volume.labels", kPairs),
       Row("services.volumes.volume.nocopy", kBoolean),
       Row("services.volumes.volume.subpath", kText),
-      Row("services.volumes_from", kTexts)
-          .Refused("the volumes are not mounted; name them under volumes"),
+      Row("services.volumes_from", kTexts),
       Row("services.working_dir", kText),
 
       Row("services.build", kMap).Short("context"),
@@ -407,12 +411,14 @@ std::span<const Row> Table() {
 }
 
 void AddKeysBelow(Schema* schema) {
-  const std::string_view parent = schema->like.empty() ? schema->path : schema->like;
-  const std::string prefix = parent.empty() ? "" : std::string(parent) + ".";
+  const std::string only = " " + std::string(schema->only) + " ";
   for (const Row& row : Table()) {
-    if (!row.path.starts_with(prefix)) continue;
-    const std::string_view name = row.path.substr(prefix.size());
-    if (name.contains('.')) continue;
+    const std::size_t dot = row.path.rfind('.');
+    const std::string_view parent = dot == row.path.npos ? "" : row.path.substr(0, dot);
+    const std::string_view name = row.path.substr(dot + 1);
+    const bool is_shared = !schema->like.empty() && parent == schema->like &&
+                           (schema->only.empty() || only.contains(" " + std::string(name) + " "));
+    if (parent != schema->path && !is_shared) continue;
     schema->keys.push_back({static_cast<const Key&>(row), name, {}});
     AddKeysBelow(&schema->keys.back());
   }

@@ -86,6 +86,8 @@ struct Key {
   std::string_view short_key = "";
   // The path of another key that has the same child keys.
   std::string_view like = "";
+  // If not empty, the key has only these child keys of `like`, separated by spaces, and its own.
+  std::string_view only = "";
   // Whether a single item may be written in place of the list.
   bool or_one = false;
   bool required = false;

@@ -60,6 +60,18 @@ Status ReadLabelFiles(const Node& list, Node* service, Files* files, Context* co
 }  // namespace
 
 Status ReadValueFiles(Node* service, const Scope& scope, Files* files, Context* context) {
+  if (Node* steps = service->Find("pre_start")) {
+    for (Node& step : steps->items) {
+      // As under Compose, the service's `environment` also wins over the step's files.
+      const Node* inherited = step.Find("env_file") ? service->Find("environment") : nullptr;
+      if (inherited != nullptr) {
+        SWARM_RETURN_IF_ERROR(context->budget.AddValues(Measure(*inherited), step.place));
+        Node& own = SetDefault(&step, "environment", EmptyNode(Kind::kMap, step.place));
+        for (const Entry& entry : inherited->entries) SetDefault(&own, entry.key, entry.value);
+      }
+      SWARM_RETURN_IF_ERROR(ReadValueFiles(&step, scope, files, context));
+    }
+  }
   if (const auto list = TakeEntry(service, "env_file")) {
     SWARM_RETURN_IF_ERROR(ReadEnvFiles(*list, service, scope, files, context));
   }

@@ -59,7 +59,8 @@ Status AddLink(Conversion& all, const Fields& link, ServiceDraft& service, Draft
     return link.Error(absl::StrCat(path, ": service ", key,
                                    " is not in the stack; define it, or enable its profile"));
   }
-  if (key != service.key) service.out.needs.try_emplace(key, Need{link.place()});
+  if (key != service.key)
+    service.out.needs.try_emplace(key, Need{.place = link.place(), .restart = true});
   bool added = false;
   for (auto& use : *linked->second.task().mutable_networks()) {
     if (!TakesAliases(use.target()) ||

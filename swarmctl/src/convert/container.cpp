@@ -15,20 +15,6 @@
 namespace swarm::ctl::convert {
 namespace {
 
-Status AppendWords(Conversion& all, const Fields& command,
-                   google::protobuf::RepeatedPtrField<std::string>* out) {
-  command.AppendTo(out);
-  auto split = SplitCommand(command.text());
-  if (!split.ok()) return command.Error(split.status().message());
-  for (std::string& word : split->words) *out->Add() = std::move(word);
-  if (split->dropped.size() > 1) {
-    all.Warn(command, "as in Compose, the command ends before \"" +
-                          Shortened(OneLine(split->dropped), 40) +
-                          "\"; put that text in quotes, or run the command with sh -c");
-  }
-  return Status::Ok();
-}
-
 Status ConvertCommand(Conversion& all, ServiceDraft& service) {
   pb::ContainerSpec& out = service.container();
   const Fields entrypoint = service.fields["entrypoint"];
@@ -44,16 +30,6 @@ Status ConvertCommand(Conversion& all, ServiceDraft& service) {
                  " is empty, so the image's default applies; name the program under entrypoint");
   }
   return Status::Ok();
-}
-
-// Escapes braces that are not a valid template, because they are meant for the application. A text
-// that mentions .Service, .Node or .Task stays a template, so that a mistake in it is reported.
-std::string WithLiteralBraces(const std::string& value) {
-  const auto has = [&value](const char* part) { return value.contains(part); };
-  if (!has("{{") || has(".Service.") || has(".Node.") || has(".Task.") ||
-      templates::Expand(value, {}).ok())
-    return value;
-  return absl::StrReplaceAll(value, {{"{{", "{{`{{`}}"}});
 }
 
 void ConvertEnvironment(const Fields& environment, pb::ContainerSpec* out) {
@@ -109,6 +85,28 @@ Status ConvertUlimits(const Fields& ulimits, pb::ContainerSpec* out) {
 }
 
 }  // namespace
+
+Status AppendWords(Conversion& all, const Fields& command,
+                   google::protobuf::RepeatedPtrField<std::string>* out) {
+  command.AppendTo(out);
+  auto split = SplitCommand(command.text());
+  if (!split.ok()) return command.Error(split.status().message());
+  for (std::string& word : split->words) *out->Add() = std::move(word);
+  if (split->dropped.size() > 1) {
+    all.Warn(command, "as in Compose, the command ends before \"" +
+                          Shortened(OneLine(split->dropped), 40) +
+                          "\"; put that text in quotes, or run the command with sh -c");
+  }
+  return Status::Ok();
+}
+
+std::string WithLiteralBraces(const std::string& value) {
+  const auto has = [&value](const char* part) { return value.contains(part); };
+  if (!has("{{") || has(".Service.") || has(".Node.") || has(".Task.") ||
+      templates::Expand(value, {}).ok())
+    return value;
+  return absl::StrReplaceAll(value, {{"{{", "{{`{{`}}"}});
+}
 
 Status ConvertContainer(Conversion& all, ServiceDraft& service) {
   const Fields& given = service.fields;

@@ -1,6 +1,7 @@
 // The parts of ToStack, each in a file of its own.
 #pragma once
 
+#include <list>
 #include <map>
 #include <string>
 
@@ -18,7 +19,8 @@ struct Conversion {
   // The definitions, indexed by key, because a lookup in the tree's maps is a linear search.
   std::map<std::string, Fields> networks{};
   std::map<std::string, Fields> secrets{};
-  std::size_t ports = 0;  // the number of ports of all services so far
+  std::list<config::Node> steps{};  // the `pre_start` steps with what they inherit
+  std::size_t ports = 0;            // the number of ports of all services so far
 
   void Warn(const Fields& at, const std::string& text) {
     stack.warnings.push_back(at.place() + ": " + text);
@@ -60,8 +62,11 @@ StackNetwork ToNetwork(const std::string& stack, const std::string& key, const F
 // Reports the networks in use whose names had dots replaced. Fails if two names now collide.
 Status CheckNetworkNames(Conversion& all);
 
+// stack.cpp: calls the functions below, for a service or a `pre_start` step.
+Status ConvertService(Conversion& all, ServiceDraft& service);
 // Each of these functions sets one group of the service's fields.
 Status ConvertContainer(Conversion& all, ServiceDraft& service);
+Status ConvertHooks(Conversion& all, ServiceDraft& service);
 Status ConvertDeployment(Conversion& all, ServiceDraft& service);
 Status ConvertNetworking(Conversion& all, ServiceDraft& service);
 Status ConvertMounts(Conversion& all, ServiceDraft& service);
@@ -72,6 +77,16 @@ Status ConvertContainerKeys(Conversion& all, ServiceDraft& service);
 // container_keys.cpp: sets a member of option::kContainerKey, or fails at the place of `given`.
 Status SetContainerKey(ServiceDraft& service, const Fields& given, const std::string& member,
                        const std::string& value);
+
+// container.cpp: appends the words of a command, which may be a list or a text.
+Status AppendWords(Conversion& all, const Fields& command,
+                   google::protobuf::RepeatedPtrField<std::string>* out);
+// Escapes braces that are not a valid template, because they are meant for the application. A text
+// that mentions .Service, .Node or .Task stays a template, so that a mistake in it is reported.
+std::string WithLiteralBraces(const std::string& value);
+
+// volumes_from.cpp: call it when the services and their steps have their mounts.
+Status ConvertVolumesFrom(Conversion& all, Drafts& drafts);
 
 // aliases.cpp: call it when all services have their networks and their `depends_on`.
 Status ConvertAliases(Conversion& all, Drafts& drafts);

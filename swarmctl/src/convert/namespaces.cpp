@@ -179,17 +179,13 @@ bool NamesOtherService(const Fields& given) {
 Status ConvertNamespaces(Drafts& drafts) {
   for (const auto& [key, service] : drafts) SWARM_RETURN_IF_ERROR(CheckNoOwnLabels(service));
   for (auto& [key, joiner] : drafts) {
-    // A `pre_start` step has the network of its service, and must not get past a VPN either.
-    const std::string& parent = joiner.out.pre_start_of;
-    ServiceDraft& declaring = parent.empty() ? joiner : drafts.at(parent);
     for (const Namespace kind : model::kNamespaces) {
-      const Fields given = declaring.fields[KeyOfNamespace(kind)];
-      if (!NamesOtherService(given) || (&declaring != &joiner && kind != Namespace::kNetwork))
-        continue;
-      SWARM_ASSIGN_OR_RETURN(ServiceDraft* const owner, FindOwner(declaring, kind, drafts));
-      if (kind == Namespace::kNetwork) SWARM_RETURN_IF_ERROR(CheckNoOwnNetwork(declaring, *owner));
+      const Fields given = joiner.fields[KeyOfNamespace(kind)];
+      if (!NamesOtherService(given)) continue;
+      SWARM_ASSIGN_OR_RETURN(ServiceDraft* const owner, FindOwner(joiner, kind, drafts));
+      if (kind == Namespace::kNetwork) SWARM_RETURN_IF_ERROR(CheckNoOwnNetwork(joiner, *owner));
       if (owner->fields[KeyOfNamespace(kind)].text() != "host")
-        SWARM_RETURN_IF_ERROR(CheckPair(declaring, *owner, kind));
+        SWARM_RETURN_IF_ERROR(CheckPair(joiner, *owner, kind));
       Tie(*owner, kind, given.place(), joiner);
     }
   }

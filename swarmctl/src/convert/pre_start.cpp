@@ -1,83 +1,143 @@
 // The key `pre_start` of a service, which lists commands ("steps") that run before the service
-// starts. Each step becomes a job. As under Compose, a step has the service's image, variables,
-// mounts and networks, but not its user, entrypoint, limits or privileges.
+// starts. Each step becomes a job. As under Compose, a step is a whole container, and has every
+// attribute of its service that it does not set itself.
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "compose/merge.h"
 #include "convert/conversion.h"
-#include "kit/caller.h"
-#include "model/service.h"
-#include "rollout/equivalence.h"
+#include "model/lenders.h"
 
 namespace swarm::ctl::convert {
 namespace {
 
-// Copies only selected labels, because other labels could make a proxy or automation act on the
-// step.
-void InheritLabels(const option::Labels& service, option::Labels* step) {
-  for (const std::string_view key :
-       {std::string_view(access::kStackLabel), std::string_view(kImageLabel), option::kExecutor.key,
-        option::kDockerSocket.key, option::kNetworkMode.key, option::kVolumes.key}) {
-    if (const auto found = service.find(std::string(key)); found != service.end())
-      step->insert(*found);
-  }
+const compose::Schema& SchemaOfStep() {
+  return *compose::FileSchema().Find("services")->Find("pre_start");
 }
 
-void Inherit(const StackService& service, ServiceDraft& step) {
-  const pb::TaskSpec& task = service.spec.task();
-  pb::ContainerSpec& container = step.container();
-  InheritLabels(service.spec.annotations().labels(), step.labels());
-  InheritLabels(task.container().labels(), container.mutable_labels());
-  if (const std::string& image = step.fields["image"].text(); !image.empty()) {
-    (*step.labels())[kImageLabel] = image;
-    container.set_image(rollout::FamiliarImage(image));
-  } else {
-    container.set_image(task.container().image());
-    step.out.always_pulls = service.always_pulls;
-  }
-  for (const std::string& variable : task.container().env()) {
-    if (!step.fields["environment"][variable.substr(0, variable.find('='))])
-      container.add_env(variable);
-  }
-  *container.mutable_mounts() = task.container().mounts();
-  step.out.binds = service.binds;
-  *container.mutable_secrets() = task.container().secrets();
-  *container.mutable_configs() = task.container().configs();
-  *step.task().mutable_placement() = task.placement();
-  *step.task().mutable_networks() = task.networks();
-  // The step must get none of the service's traffic.
-  for (auto& use : *step.task().mutable_networks()) {
-    use.clear_aliases();
-    use.clear_addresses();
-  }
+bool IsAnonymousVolumeItem(const config::Node& item) {
+  const Fields mount(item);
+  return mount["type"].text() == "volume" && mount["source"].text().empty();
 }
 
-// Warns of the service's anonymous volumes, which a step cannot see from its own container. Fails
-// if the service has swarm.volumes=exclusive and writes data: a step runs while the tasks of
-// the previous release still run, so it would be a second writer.
-Status CheckMounts(Conversion& all, ServiceDraft& service) {
-  const Fields steps = service.fields["pre_start"];
-  const model::Service wanted = model::Of(service.out.spec);
-  for (const model::Mount& mount : wanted.Mounts()) {
-    if (mount.Is(model::Mount::Kind::kAnonymous)) {
-      all.Warn(steps,
-               absl::StrCat(service.Path("pre_start"), " does not see the service's files in ",
-                            mount.target(), ", because that volume has no name; give it one"));
-    } else if (wanted.IsExclusive() && mount.WritesData()) {
-      return steps.Error(absl::StrCat(
-          service.Path("pre_start"), " would be a second writer of ", mount.target(),
-          ", which swarm.volumes=exclusive forbids; move the steps into the service's command"));
+// Leaves out what would draw the service's requests to the step, because the old tasks still serve:
+// its names, its addresses, and the labels that a proxy reads.
+config::Node InheritedKeysOf(const ServiceDraft& service, const Fields& step) {
+  config::Node out = compose::EmptyNode(compose::Kind::kMap, {});
+  for (const config::Entry& entry : service.fields.entries()) {
+    if (SchemaOfStep().Find(entry.key) != nullptr) out.entries.push_back(entry);
+  }
+  for (const char* key : {"labels", "hostname", "mac_address"}) compose::TakeEntry(&out, key);
+  if (config::Node* networks = out.Find("networks")) {
+    for (config::Entry& network : networks->entries) {
+      for (const char* key :
+           {"aliases", "ipv4_address", "ipv6_address", "link_local_ips", "mac_address"})
+        compose::TakeEntry(&network.value, key);
     }
   }
-  return Status::Ok();
+  if (step["network_mode"]) compose::TakeEntry(&out, "networks");
+  if (step["networks"]) compose::TakeEntry(&out, "network_mode");
+  // The step builds nothing.
+  if (service.out.build) compose::TakeEntry(&out, "pull_policy");
+  return out;
+}
+
+// The anonymous volumes of a single replica are its data. Those of several are nobody's in common.
+bool LendsToSteps(const ServiceDraft& service) {
+  return service.out.spec.replicated().replicas() == 1 &&
+         !model::Of(service.out.spec).IsDisposable();
+}
+
+// Returns the step as a service. `lent` gets the paths at which the node mounts the service's
+// anonymous volumes.
+config::Node Resolve(ServiceDraft& service, const config::Node& item,
+                     std::vector<std::string>* lent) {
+  const Fields step(item);
+  config::Node out = InheritedKeysOf(service, step);
+  out.place = item.place;
+  if (config::Node* volumes = out.Find("volumes"); volumes != nullptr && LendsToSteps(service)) {
+    for (const config::Node& mount : volumes->items) {
+      const std::string target = model::CleanPath(Fields(mount)["target"].text());
+      const auto covers = [&target](const config::Node& own) {
+        return model::CleanPath(Fields(own)["target"].text()) == target;
+      };
+      if (IsAnonymousVolumeItem(mount) && std::ranges::none_of(step["volumes"].items(), covers))
+        lent->push_back(target);
+    }
+    std::erase_if(volumes->items, IsAnonymousVolumeItem);
+  }
+  compose::SetDefault(&out, "image",
+                      compose::TextNode((*service.labels())[kImageLabel], out.place));
+  compose::MergeMaps(item, SchemaOfStep(), &out);
+  return out;
+}
+
+// These options have no key in a step.
+void InheritOptions(const StackService& service, ServiceDraft& step) {
+  const model::Service from = model::Of(service.spec);
+  for (const option::Declaration* one : std::initializer_list<const option::Declaration*>{
+           &option::kExecutor, &option::kDockerSocket, &option::kVolumes}) {
+    const std::string* text = from.TextOf(*one);
+    if (text != nullptr && !model::Of(step.out.spec).Has(*one)) one->Set(step.labels(), *text);
+  }
+  if (from.HasNoNetwork() && !step.fields["networks"] && !step.fields["network_mode"]) {
+    option::kNetworkMode.Set(step.container().mutable_labels(), "none");
+    step.task().clear_networks();
+  }
+  pb::Placement placement = service.spec.task().placement();
+  placement.mutable_platforms()->Swap(step.task().mutable_placement()->mutable_platforms());
+  *step.task().mutable_placement() = std::move(placement);
+}
+
+// A step runs while the tasks of the previous release still run.
+Status CheckNoSecondWriter(const ServiceDraft& service, const ServiceDraft& step) {
+  const model::Service wanted = model::Of(service.out.spec);
+  if (!wanted.IsExclusive() ||
+      (step.out.lent_paths.empty() && !wanted.WritesSameDataAs(model::Of(step.out.spec))))
+    return Status::Ok();
+  return step.fields.Error(
+      service.Path("pre_start") +
+      " would be a second writer of the service's data, which swarm.volumes=exclusive forbids; "
+      "move the steps into the service's command");
+}
+
+Result<ServiceDraft> ConvertStep(Conversion& all, ServiceDraft& service, const config::Node& item,
+                                 std::size_t number) {
+  const Fields own(item);
+  // Compose refuses it too.
+  if (own["per_replica"].flag()) {
+    return own["per_replica"].Error(
+        service.Path("pre_start.per_replica") +
+        " is not supported; remove it, or move the step into the service's entrypoint");
+  }
+  std::vector<std::string> lent;
+  ServiceDraft step{KeyOfPreStartStep(service.key, number),
+                    Fields(all.steps.emplace_back(Resolve(service, item, &lent)))};
+  step.out.place = own.place();
+  step.out.pre_start_of = service.key;
+  step.out.lent_paths = std::move(lent);
+  SWARM_RETURN_IF_ERROR(ConvertService(all, step));
+  MakeJob(all, step);
+  InheritOptions(service.out, step);
+  for (auto& use : *step.task().mutable_networks()) {
+    auto& aliases = *use.mutable_aliases();
+    aliases.erase(std::remove(aliases.begin(), aliases.end(), step.key), aliases.end());
+  }
+  if (LendsToSteps(service)) {
+    const model::Lender lender{.service = service.out.spec.annotations().name(),
+                               .fills = !own["image"]};
+    option::kStepOf.Set(step.container().mutable_labels(), model::FormatLenders({lender}));
+  }
+  SWARM_RETURN_IF_ERROR(CheckNoSecondWriter(service, step));
+  return step;
 }
 
 Status AddSteps(Conversion& all, ServiceDraft& service, Drafts& drafts) {
-  SWARM_RETURN_IF_ERROR(CheckMounts(all, service));
   service.out.pre_start_of = service.key;
   std::map<std::string, Need> needs = service.out.needs;
   // Wait for healthy dependencies: `service_started` is met once a service is stored, long before
@@ -88,20 +148,7 @@ Status AddSteps(Conversion& all, ServiceDraft& service, Drafts& drafts) {
   }
   std::size_t number = 0;
   for (const config::Node& item : service.fields["pre_start"].items()) {
-    ServiceDraft step{KeyOfPreStartStep(service.key, ++number), Fields(item)};
-    if (step.fields["per_replica"].flag()) {
-      return step.fields["per_replica"].Error(
-          service.Path("pre_start.per_replica") +
-          " is not supported; remove it, or move the step into the service's entrypoint");
-    }
-    step.out.place = step.fields.place();
-    step.out.pre_start_of = service.key;
-    step.out.spec.mutable_annotations()->set_name(ServiceName(all.stack.name, step.key));
-    step.out.spec.mutable_replicated()->set_replicas(1);
-    MakeJob(all, step);
-    SWARM_RETURN_IF_ERROR(ConvertContainer(all, step));
-    SWARM_RETURN_IF_ERROR(ConvertPrivileges(all, step));
-    Inherit(service.out, step);
+    SWARM_ASSIGN_OR_RETURN(ServiceDraft step, ConvertStep(all, service, item, ++number));
     // The first step waits for the service's dependencies, and each later step for the step before
     // it.
     step.out.needs = std::exchange(needs, {{step.key, {step.out.place, Condition::kCompleted}}});

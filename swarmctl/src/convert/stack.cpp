@@ -6,7 +6,7 @@
 #include <set>
 
 #include "convert/conversion.h"
-#include "model/stack.h"
+#include "model/service.h"
 #include "output/words.h"
 
 namespace swarm::ctl::convert {
@@ -21,19 +21,6 @@ void NoteKeyPlaces(ServiceDraft& service) {
   }
 }
 
-Status ConvertService(Conversion& all, ServiceDraft& service) {
-  pb::Annotations* annotations = service.out.spec.mutable_annotations();
-  annotations->set_name(ServiceName(all.stack.name, service.key));
-  service.fields["deploy"]["labels"].InsertInto(annotations->mutable_labels());
-  model::SetStack(all.stack.name, service.labels());
-  NoteKeyPlaces(service);
-  for (const auto part : {ConvertBuild, ConvertContainer, ConvertDeployment, ConvertNetworking,
-                          ConvertMounts, ConvertPrivileges, ConvertContainerKeys}) {
-    SWARM_RETURN_IF_ERROR(part(all, service));
-  }
-  return Status::Ok();
-}
-
 Condition ToCondition(const std::string& text) {
   if (text == "service_completed_successfully") return Condition::kCompleted;
   return text == "service_healthy" ? Condition::kHealthy : Condition::kStarted;
@@ -44,7 +31,7 @@ Status LinkNeeds(Conversion& all, Drafts& drafts) {
     for (const config::Entry& entry : service.fields["depends_on"].entries()) {
       const Fields given(entry.value);
       const Need need{entry.place.ToString(), ToCondition(given["condition"].text()),
-                      given["required"].text() != "false"};
+                      given["required"].text() != "false", given["restart"].flag()};
       const auto needed = drafts.find(entry.key);
       if (needed == drafts.end()) {
         return {Code::kInvalidArgument,
@@ -108,7 +95,32 @@ std::string AloneOnDefault(const Stack& stack) {
   return out;
 }
 
+// Records for `service restart` which dependencies the service restarts with.
+void NoteRestarts(const std::string& stack, ServiceDraft& service) {
+  const bool is_step = !service.out.pre_start_of.empty() && service.out.pre_start_of != service.key;
+  if (is_step || model::Of(service.out.spec).IsScheduledJob()) return;
+  std::vector<std::string> names;
+  for (const auto& [key, need] : service.out.needs) {
+    if (need.restart) names.push_back(ServiceName(stack, key));
+  }
+  if (!names.empty()) option::kRestartsWith.Set(service.labels(), Join(names, ","));
+}
+
 }  // namespace
+
+Status ConvertService(Conversion& all, ServiceDraft& service) {
+  pb::Annotations* annotations = service.out.spec.mutable_annotations();
+  annotations->set_name(ServiceName(all.stack.name, service.key));
+  service.fields["deploy"]["labels"].InsertInto(annotations->mutable_labels());
+  model::SetStack(all.stack.name, service.labels());
+  NoteKeyPlaces(service);
+  for (const auto part :
+       {ConvertBuild, ConvertContainer, ConvertHooks, ConvertDeployment, ConvertNetworking,
+        ConvertMounts, ConvertPrivileges, ConvertContainerKeys}) {
+    SWARM_RETURN_IF_ERROR(part(all, service));
+  }
+  return Status::Ok();
+}
 
 std::string ServiceName(const std::string& stack, const std::string& key) {
   return stack + "_" + absl::StrReplaceAll(key, {{".", "-"}});
@@ -152,6 +164,8 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   SWARM_RETURN_IF_ERROR(LinkNeeds(all, drafts));
   SWARM_RETURN_IF_ERROR(ConvertAliases(all, drafts));
   SWARM_RETURN_IF_ERROR(ConvertPreStart(all, drafts));
+  SWARM_RETURN_IF_ERROR(ConvertVolumesFrom(all, drafts));
+  for (auto& [key, service] : drafts) NoteRestarts(stack.name, service);
   SWARM_RETURN_IF_ERROR(ConvertNamespaces(drafts));
   for (const config::Entry& entry : entries) {
     SWARM_RETURN_IF_ERROR(AddInOrder(entry.key, drafts, &stack));

@@ -81,11 +81,13 @@ struct Build {
 
 enum class Condition : unsigned char { kStarted, kHealthy, kCompleted };
 
-// One entry of `depends_on` or `links`.
+// One entry of `depends_on`, or of a key that implies it, such as `links`.
 struct Need {
   std::string place;
   Condition condition = Condition::kStarted;
   bool required = true;
+  bool restart = false;  // the service gets new tasks whenever this dependency does
+  bool lends = false;    // by `volumes_from`; it implies `restart` in a deployment
 };
 
 // A bind mount of the files, which a deployment adapts to the cluster.
@@ -117,6 +119,10 @@ struct StackService {
   bool has_rollback_order = false;
   // For a service with `pre_start`, and for each of its steps: that service's key. Otherwise empty.
   std::string pre_start_of;
+  // For a step: the paths at which it expects the anonymous volumes of its service.
+  std::vector<std::string> lent_paths;
+  // The keys of the services whose volumes it mounts by `volumes_from`, directly or not.
+  std::set<std::string> lenders;
 };
 
 struct Stack {

@@ -113,7 +113,8 @@ void CopyFileUses(const Fields& definitions, const References& lent, KeyOf key_o
 
 class LoanConversion {
  public:
-  LoanConversion(const Conversion& all, Drafts& drafts) : root_(all.project.root), drafts_(drafts) {}
+  LoanConversion(const Conversion& all, Drafts& drafts)
+      : root_(all.project.root), drafts_(drafts) {}
 
   // Converts the service's lenders first, because they pass on what they have borrowed.
   Status Convert(ServiceDraft& service) {
@@ -175,7 +176,8 @@ class LoanConversion {
           add(one.service, one.read_only || loan.read_only);
       }
       add(lender.out.spec.annotations().name(), loan.read_only);
-      service.out.needs.try_emplace(lender.key, Need{loan.given.place()}).first->second.lends = true;
+      service.out.needs.try_emplace(lender.key, Need{loan.given.place()}).first->second.lends =
+          true;
       service.out.lenders.insert(lender.key);
       service.out.lenders.insert_range(lender.out.lenders);
       if (model::Of(lender.out.spec).IsJob())

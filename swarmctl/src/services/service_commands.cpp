@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cctype>
 #include <map>
+#include <set>
 
 #include "audit/audit_commands.h"
 #include "cli/command.h"
@@ -14,6 +15,7 @@
 #include "manager/label_check.h"
 #include "manager/releases.h"
 #include "manager/resolve.h"
+#include "model/service.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "registry/logins.h"
@@ -26,6 +28,8 @@
 #include "services/service_flags.h"
 #include "services/service_summary.h"
 #include "services/service_table.h"
+#include "stacks/cluster_state.h"
+#include "stacks/dependants.h"
 #include "stacks/short_names.h"
 #include "storage/volume_notices.h"
 #include "swarmd/v1/releases.calls.h"
@@ -309,7 +313,8 @@ Result<pb::UpdateServiceRequest> ScalingOf(Invocation& run, const std::string& t
   return request;
 }
 
-Status UpdateAll(Invocation& run, const std::vector<pb::UpdateServiceRequest>& requests) {
+Status UpdateAll(Invocation& run, const std::vector<pb::UpdateServiceRequest>& requests,
+                 bool waits) {
   std::vector<pb::Service> written;
   for (const pb::UpdateServiceRequest& request : requests) {
     SWARM_ASSIGN_OR_RETURN(const auto response,
@@ -319,8 +324,8 @@ Status UpdateAll(Invocation& run, const std::vector<pb::UpdateServiceRequest>& r
     run.out += response.service().id() + "\n";
   }
   run.Flush();
-  const Status status = ShallWait(run) ? AwaitServices(run, written) : Status::Ok();
-  PrintVolumeNotices(run, written, ShallWait(run) && status.ok());
+  const Status status = waits ? AwaitServices(run, written) : Status::Ok();
+  PrintVolumeNotices(run, written, waits && status.ok());
   return status;
 }
 
@@ -331,21 +336,42 @@ Status Scale(Invocation& run) {
   for (const std::string& text : run.arguments) {
     SWARM_ASSIGN_OR_RETURN(requests.emplace_back(), ScalingOf(run, text));
   }
-  return UpdateAll(run, requests);
+  return UpdateAll(run, requests, ShallWait(run));
+}
+
+Result<std::vector<std::vector<pb::Service>>> ServicesToRestart(Invocation& run) {
+  std::vector<pb::Service> named;
+  std::vector<pb::Service> others;
+  std::set<std::string> stacks;
+  for (const std::string& text : run.arguments) {
+    SWARM_ASSIGN_OR_RETURN(pb::Service service, FindService(run.client, text));
+    const std::string stack = model::Of(service).stack();
+    if (!stack.empty() && stacks.insert(stack).second) {
+      SWARM_ASSIGN_OR_RETURN(const auto listed, ServicesOf(run.client, stack));
+      others.append_range(listed.services());
+    }
+    if (!std::ranges::contains(named, service.id(), &pb::Service::id))
+      named.push_back(std::move(service));
+  }
+  return GroupsToRestart(std::move(named), others);
 }
 
 Status RestartServices(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("service ID missing");
-  std::vector<pb::UpdateServiceRequest> requests;
-  for (const std::string& text : run.arguments) {
-    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
-    if (std::ranges::count(requests, service.id(), &pb::UpdateServiceRequest::service_id) > 0) {
-      continue;
+  SWARM_ASSIGN_OR_RETURN(auto groups, ServicesToRestart(run));
+  for (std::vector<pb::Service>& group : groups) {
+    std::vector<pb::UpdateServiceRequest> requests;
+    for (pb::Service& service : group) {
+      // A dependant may have changed while its dependencies restarted.
+      if (&group != &groups.front()) {
+        SWARM_ASSIGN_OR_RETURN(service, FindService(run.client, service.id()));
+      }
+      pb::TaskSpec& task = *requests.emplace_back(UpdateOf(service)).mutable_spec()->mutable_task();
+      task.set_force_update(task.force_update() + 1);
     }
-    pb::TaskSpec& task = *requests.emplace_back(UpdateOf(service)).mutable_spec()->mutable_task();
-    task.set_force_update(task.force_update() + 1);
+    SWARM_RETURN_IF_ERROR(UpdateAll(run, requests, ShallWait(run) || &group != &groups.back()));
   }
-  return UpdateAll(run, requests);
+  return Status::Ok();
 }
 
 Status Rollback(Invocation& run) {

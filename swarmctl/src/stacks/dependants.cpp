@@ -67,7 +67,8 @@ std::vector<std::vector<pb::Service>> GroupsToRestart(std::vector<pb::Service> n
   while (!named.empty()) {
     std::vector<pb::Service> ready;
     std::vector<pb::Service> later;
-    for (const pb::Service& one : named) (RestartsWithAny(one, named) ? later : ready).push_back(one);
+    for (const pb::Service& one : named)
+      (RestartsWithAny(one, named) ? later : ready).push_back(one);
     // Labels that were set by hand may form a cycle.
     if (ready.empty()) ready.swap(later);
     groups.push_back(std::move(ready));

@@ -17,6 +17,7 @@
 #include "service/validation.h"
 #include "service/warnings.h"
 #include "stacks/deleted_services.h"
+#include "stacks/dependants.h"
 #include "stacks/network_planner.h"
 #include "stacks/obstacles.h"
 #include "stacks/payload_planner.h"
@@ -218,6 +219,8 @@ class Planner {
       step.renews_image = HasNewImage(service, step);
       SpareUnchangedJob(stack_.name, &step);
       ChooseAction(stack_.name, names_, &step, &plan_);
+      RestartWithDependencies(service, steps, plan_, &step);
+      CheckVolumesOfStep(service, step);
       WarnOfImage(step);
       if (step.action == Action::kNone) HandleUnchangedService(&step);
       WarnOfService(step, ReportObstacle(service, step));
@@ -226,6 +229,25 @@ class Planner {
       if (IsServiceOf(stack_.name, *service)) plan_.orphans.push_back(service);
     }
     if (!prune_) KeepServicesOfOtherFiles(stack_, &plan_);
+  }
+
+  // A node creates an anonymous volume with its service's first task, which starts after the steps.
+  void CheckVolumesOfStep(const convert::StackService& service, const ServiceStep& step) {
+    for (const std::string& path : service.lent_paths) {
+      const std::string owner = convert::ServiceName(stack_.name, service.pre_start_of);
+      const auto has_it = [&](const pb::Service& stored) {
+        if (NameOf(stored) != owner) return false;
+        const auto mount = model::Of(stored).MountAt(path);
+        return mount && mount->Is(model::Mount::Kind::kAnonymous);
+      };
+      if (std::ranges::any_of(state_.services.services(), has_it)) continue;
+      return Refuse(
+          step.where,
+          absl::StrCat("the step runs before service ", service.pre_start_of,
+                       " has its anonymous volume at ", path,
+                       "; give that volume a name, or give the step its own with `volumes: [", path,
+                       "]`"));
+    }
   }
 
   // Replaces the names of networks, secrets and configs by IDs. `key` is that of the service in

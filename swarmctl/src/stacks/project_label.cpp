@@ -16,15 +16,18 @@ namespace swarm::ctl {
 namespace {
 
 // Returns whether the service has a key that makes it run across the cluster instead of on the
-// project's node. A `pre_start` step follows its service.
+// project's node. A `pre_start` step follows its service, and a service follows its `volumes_from`.
 bool AsksForCluster(const convert::Stack& stack, const std::string& key) {
   const auto& service =
       std::ranges::find(stack.services, key, [](const auto& one) { return one.first; })->second;
   if (!service.pre_start_of.empty() && service.pre_start_of != key)
     return AsksForCluster(stack, service.pre_start_of);
   constexpr const char* kKeys[] = {"scale", "deploy.replicas", "deploy.mode", "deploy.placement"};
-  return std::ranges::any_of(kKeys,
-                             [&](const char* one) { return service.key_places.contains(one); });
+  return std::ranges::any_of(stack.services, [&](const auto& one) {
+    return (one.first == key || service.lenders.contains(one.first)) &&
+           std::ranges::any_of(kKeys,
+                               [&](auto name) { return one.second.key_places.contains(name); });
+  });
 }
 
 // Returns the hostname of the node on which swarmctl runs. Returns "" if swarmctl runs on no node,
