@@ -288,6 +288,8 @@ Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListIma
   std::set<std::string> used;
   for (const auto& [name, service] : in.of_stack().services()) used.insert(service.pin().image());
   for (v1::EngineReport& engine : *out->mutable_of_stack()->mutable_engines()) {
+    for (v1::EngineReport::Network& network : *engine.mutable_networks())
+      std::ranges::fill(*network.mutable_strangers(), "of another project");
     auto& tags = *engine.mutable_tags();
     const auto is_hidden = [&](const v1::EngineReport::Tag& tag) {
       return !used.contains(tag.name()) && !names.SeesImage(tag.name());

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "access.h"
+#include "engine_networks.h"
 #include "json_read.h"
 #include "registry/reference.h"
 
@@ -63,6 +64,7 @@ Async<Result<swarmd::v1::EngineReport>> EngineImages::AskReport(
     tag.set_id(Text(At(*image, "Id")));
     for (std::string& digest : RegistryDigestsOf(*image, name)) tag.add_digests(std::move(digest));
   }
+  SWARM_CO_RETURN_IF_ERROR(co_await AddEngineNetworks(link_, request, &out));
   if (compose_ == nullptr) co_return out;
   const auto containers = co_await compose_->OfProject(request.stack());
   if (!containers.ok()) co_return containers.status();

@@ -83,7 +83,7 @@ void ReplyWithStackFacts(const FactSources& sources, const api::ListImagesReques
   }
   api::ImageOrder order;
   *order.mutable_ask_engine() = request;
-  const bool asks_engines = !request.names().empty();
+  const bool asks_engines = !request.names().empty() || !request.networks().empty();
   for (const std::string& node :
        asks_engines ? EnginesToAsk(sources.directory, all->facts()) : std::vector<std::string>()) {
     ++all->open;
