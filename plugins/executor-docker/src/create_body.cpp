@@ -68,6 +68,8 @@ void AddGate(const pb::ContainerSpec& spec, const StartGate& gate, json* body) {
   json& host = (*body)["HostConfig"];
   host["NetworkMode"] = "none";
   host.erase("PortBindings");
+  if (!gate.image_ports.empty())
+    (*body)["Labels"][attachment::kImagePortsLabel] = base::Join(gate.image_ports, ",");
   host["Mounts"].push_back({{"Type", "bind"},
                             {"Source", gate.program},
                             {"Target", attachment::kGateProgram},

@@ -32,6 +32,7 @@ struct StartGate {
   std::vector<std::string> entrypoint;
   std::vector<std::string> command;
   std::vector<TaskNetwork> engine_networks = {};  // that the container has besides
+  std::vector<std::string> image_ports = {};      // such as "80/tcp"
 };
 
 // What the body depends on besides the task.

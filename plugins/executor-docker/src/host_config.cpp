@@ -6,6 +6,7 @@
 #include "allowance.h"
 #include "base/strings.h"
 #include "create_body.h"
+#include "model/compose_view.h"
 #include "privileges/labels.h"
 #include "privileges/publish_addresses.h"
 
@@ -76,6 +77,12 @@ void AddLogDriver(const pb::Task& task, json* out) {
   (*out)["LogConfig"] = {{"Type", driver.name()}, {"Config", std::move(config)}};
 }
 
+std::string PortKey(std::uint32_t number, pb::PortConfig::Protocol protocol) {
+  return std::to_string(number) + (protocol == pb::PortConfig::UDP    ? "/udp"
+                                   : protocol == pb::PortConfig::SCTP ? "/sctp"
+                                                                      : "/tcp");
+}
+
 }  // namespace
 
 std::vector<std::string> SecurityOptions(const pb::Privileges& privileges,
@@ -132,6 +139,10 @@ json HostConfig(const pb::Task& task, const CreateContext& context) {
 }
 
 void AddPorts(const pb::Task& task, json* body) {
+  if (!model::StackOf(task).empty() || model::Of(task).Has(option::kExpose)) {
+    for (const auto& [number, protocol] : model::ExposedPortsOf(task))
+      (*body)["ExposedPorts"][PortKey(number, protocol)] = json::object();
+  }
   const auto labelled = privileges::ReadLabels(task);
   // Such a task is refused. It must never get its ports on all addresses.
   if (!labelled.ok()) return;
@@ -139,10 +150,7 @@ void AddPorts(const pb::Task& task, json* body) {
       privileges::ResolveAddresses(labelled->publish_address, task.endpoint().ports());
   for (const auto& [port, addresses] : *ports) {
     if (port.publish_mode() != pb::PortConfig::HOST) continue;
-    const char* protocol = port.protocol() == pb::PortConfig::UDP    ? "/udp"
-                           : port.protocol() == pb::PortConfig::SCTP ? "/sctp"
-                                                                     : "/tcp";
-    const std::string key = std::to_string(port.target_port()) + protocol;
+    const std::string key = PortKey(port.target_port(), port.protocol());
     (*body)["ExposedPorts"][key] = json::object();
     // Left empty, the engine chooses.
     json binding = {

@@ -1,6 +1,7 @@
 #include "names.h"
 
 #include "conditions/task_notes.h"
+#include "model/compose_view.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::executor_docker {
@@ -20,6 +21,7 @@ std::map<std::string, std::string> ContainerLabels(const pb::Task& task) {
   labels.insert(from_spec.begin(), from_spec.end());
   for (const auto& [key, value] : task.annotations().labels()) labels[key] = value;
   conditions::RemoveExecutorNotes(&labels);
+  model::AddComposeLabels(task, &labels);
   labels[std::string(kLabelTask)] = "";
   labels[std::string(kLabelTaskId)] = task.id();
   labels[std::string(kLabelTaskName)] = ContainerName(task);

@@ -281,6 +281,8 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
     if (Connects(task)) {
       context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")),
                        Texts(At(config, "Cmd")), EngineNetworksOf(*handle.task)};
+      for (const auto& port : At(config, "ExposedPorts").items())
+        context->gate->image_ports.push_back(port.key());
     }
   }
   if (handle.predecessor) {

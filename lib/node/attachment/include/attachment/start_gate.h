@@ -15,6 +15,9 @@ namespace swarm::attachment {
 // The paths of swarm-gate and of its pipe inside the container.
 inline constexpr const char* kGateProgram = "/.swarm/gate";
 inline constexpr const char* kGatePipe = "/.swarm/pipe";
+// An engine lists no ports for a container that it has not connected. This label of such a
+// container has the ports that its image exposes, separated by commas.
+inline constexpr const char* kImagePortsLabel = "com.docker.swarm.image.ports";
 
 // Lets the container's program begin. `start` identifies this start of the container. Returns false
 // if swarm-gate is not waiting yet. Returns true also if this start was let through before.
