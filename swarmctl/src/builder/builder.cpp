@@ -235,8 +235,26 @@ Result<convert::Build> PrepareBuild(Invocation& run, Builder builder, convert::B
         "docker cannot build with secrets, ssh or additional_contexts without its plugin buildx\n"
         "hint: install buildx, or use --builder with podman or buildah");
   }
+  if (builder == Builder::kBuildx) return build;
+  // The other builders make no attestations anyway.
+  for (std::string* attestation : {&build.provenance, &build.sbom}) {
+    if (*attestation == "false") attestation->clear();
+  }
+  const std::pair<bool, std::string> buildx_keys[] = {
+      {!build.cache_to.empty(), "cache_to"},
+      {!build.entitlements.empty(), "entitlements or privileged"},
+      {!build.no_cache_filter.empty() && !build.no_cache, "no_cache_filter"},
+      {!build.provenance.empty(), "provenance"},
+      {!build.sbom.empty(), "sbom"}};
+  for (const auto& [is_used, key] : buildx_keys) {
+    if (!is_used) continue;
+    return BadBuild(ProgramOf(builder) + " cannot build with " + key +
+                    "\nhint: install docker with its plugin buildx, or remove the key");
+  }
+  build.no_cache_filter.clear();
+  // The Compose specification demands that a cache which the builder cannot read be ignored.
   const auto unsupported = [builder](const std::string& cache) {
-    return builder == Builder::kDocker ? cache.contains('=') : builder != Builder::kBuildx;
+    return builder != Builder::kDocker || cache.contains('=');
   };
   if (std::erase_if(build.cache_from, unsupported) > 0) {
     run.Warn(subject + ": its cache_from has no effect without docker's plugin buildx");

@@ -64,6 +64,13 @@ Program BuildCommand(Builder builder, const convert::Build& build, const std::st
   for (const auto& [key, value] : build.labels) add_pair("label", key, value);
   for (const auto& [key, value] : build.additional_contexts) add_pair("build-context", key, value);
   for (const std::string& cache : build.cache_from) add("cache-from", cache);
+  for (const std::string& cache : build.cache_to) add("cache-to", cache);
+  for (const std::string& stage : build.no_cache_filter) add("no-cache-filter", stage);
+  for (const std::string& entitlement : build.entitlements) add("allow", entitlement);
+  for (const std::string& limit : build.ulimits) add("ulimit", limit);
+  if (build.shm_size > 0) add("shm-size", std::to_string(build.shm_size));
+  add("provenance", build.provenance);
+  add("sbom", build.sbom);
   for (const std::string& agent : build.ssh) add("ssh", agent);
   for (std::string host : build.extra_hosts) {
     std::ranges::replace(host, '=', ':');

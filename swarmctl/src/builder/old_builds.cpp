@@ -1,6 +1,7 @@
 #include "builder/old_builds.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 
 #include "builder/build_names.h"
@@ -12,6 +13,24 @@
 #include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
+namespace {
+
+Result<std::set<std::string>> NeededDigests(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const auto all,
+                         run.client.Call(pb::Control::kListServices, pb::ListServicesRequest()));
+  std::set<std::string> needed;
+  for (const pb::Service& service : all.services()) {
+    needed.insert(DigestIn(service.spec().task().container().image()));
+    needed.insert(DigestIn(service.previous_spec().task().container().image()));
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto kept, ListReleaseNeeds(run.client));
+  for (const auto& needs : kept.needs()) {
+    for (const std::string& image : needs.images()) needed.insert(DigestIn(image));
+  }
+  return needed;
+}
+
+}  // namespace
 
 std::set<std::string> BuildsOf(const pb::ListServicesResponse& services) {
   std::set<std::string> out;
@@ -26,17 +45,7 @@ std::set<std::string> BuildsOf(const pb::ListServicesResponse& services) {
 
 Status RemoveUnusedBuilds(Invocation& run, const std::set<std::string>& builds) {
   if (builds.empty()) return Status::Ok();
-  SWARM_ASSIGN_OR_RETURN(const auto all,
-                         run.client.Call(pb::Control::kListServices, pb::ListServicesRequest()));
-  std::set<std::string> needed;
-  for (const pb::Service& service : all.services()) {
-    needed.insert(DigestIn(service.spec().task().container().image()));
-    needed.insert(DigestIn(service.previous_spec().task().container().image()));
-  }
-  SWARM_ASSIGN_OR_RETURN(const auto kept, ListReleaseNeeds(run.client));
-  for (const auto& needs : kept.needs()) {
-    for (const std::string& image : needs.images()) needed.insert(DigestIn(image));
-  }
+  SWARM_ASSIGN_OR_RETURN(const std::set<std::string> needed, NeededDigests(run));
   const auto listed = ListImages(run);
   // Nothing to remove: the node keeps no images, so the builds were pushed.
   if (IsLacking(listed.status())) return Status::Ok();
@@ -65,6 +74,29 @@ Status RemoveUnusedBuilds(Invocation& run, const std::set<std::string>& builds) 
     run.out += "image " + TaggedName(image.name()) + " removed\n";
   }
   return Status::Ok();
+}
+
+Result<swarmd::v1::RemoveImagesResponse> RemoveAllUnusedBuilds(Invocation& run) {
+  swarmd::v1::RemoveImagesResponse out;
+  SWARM_ASSIGN_OR_RETURN(const auto listed, ListImages(run));
+  std::map<std::string, std::string> builds;  // digests by name
+  for (const swarmd::v1::Image& image : listed.images()) {
+    if (image.loaded() && !BuildIdIn(image.name()).empty()) builds[image.name()] = image.digest();
+  }
+  // A worker cannot tell which builds are needed.
+  if (builds.empty() || !listed.pins_tags()) return out;
+  SWARM_ASSIGN_OR_RETURN(const std::set<std::string> needed, NeededDigests(run));
+  for (const auto& [name, digest] : builds) {
+    if (needed.contains(digest)) continue;
+    const auto removed = RemoveImage(run, name, false);
+    // A service may name the build by its tag alone.
+    if (removed.status().code() == Code::kFailedPrecondition) continue;
+    SWARM_RETURN_IF_ERROR(removed.status());
+    const std::uint64_t freed = out.freed_bytes() + removed->freed_bytes();
+    out.MergeFrom(*removed);
+    out.set_freed_bytes(freed);
+  }
+  return out;
 }
 
 }  // namespace swarm::ctl

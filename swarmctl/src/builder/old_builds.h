@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cli/command.h"
+#include "swarmd/v1/images.pb.h"
 
 namespace swarm::ctl {
 
@@ -13,5 +14,8 @@ std::set<std::string> BuildsOf(const pb::ListServicesResponse& services);
 // Removes `builds` and the earlier builds of the same images. A build is kept if a service runs it
 // or can roll back to it, or if a stored release uses it.
 Status RemoveUnusedBuilds(Invocation& run, const std::set<std::string>& builds);
+
+// Removes all loaded builds that no service or kept release needs, such as those of removed stacks.
+Result<swarmd::v1::RemoveImagesResponse> RemoveAllUnusedBuilds(Invocation& run);
 
 }  // namespace swarm::ctl

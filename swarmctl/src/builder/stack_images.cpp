@@ -12,16 +12,22 @@
 #include "builder/builder.h"
 #include "builder/old_builds.h"
 #include "image/calls.h"
+#include "model/service.h"
 #include "output/words.h"
 #include "registry/logins.h"
 #include "registry/pinning.h"
 #include "registry/reference.h"
-#include "rollout/rollback.h"
+#include "rollout/tags.h"
+#include "service/image_renewal.h"
 #include "service/logins.h"
+#include "swarm/times.h"
 #include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
+
+using convert::PullPolicy;
+using services::ImageOrigin;
 
 // A value of additional_contexts with this prefix means the image of another service.
 constexpr std::string_view kServiceContext = "service:";
@@ -36,6 +42,11 @@ enum class ImageSource : unsigned char {
 struct ServiceImage {
   std::string subject() const { return "service " + spec->annotations().name(); }
   const std::string& image() const { return spec->task().container().image(); }
+  bool has_same_name() const { return stored != nullptr && HasSameImage(*stored, *spec); }
+  // Returns the digest that an earlier deployment has added to the stored name, or "".
+  std::string digest_in_name() const {
+    return has_same_name() ? DigestIn(stored->task().container().image()) : "";
+  }
   bool runs_build() const {
     return stored != nullptr && IsBuildOf(stored->task().container().image(), name);
   }
@@ -47,6 +58,8 @@ struct ServiceImage {
   const convert::Build* build = nullptr;
   std::string name = {};  // as TaggedName returns it; empty if the file has a digest
   convert::StackService* wanted = nullptr;
+  PullPolicy pull = {};     // the file's, unless --pull overrides it
+  WallTime pulled_at = {};  // when the stored service last took the image of its tag
   bool has_platform = false;
   ImageSource source = ImageSource::kName;
   std::optional<ImageQuery> query = {};
@@ -71,23 +84,37 @@ FlagSpec ResolveImageFlag() {
   return out;
 }
 
+FlagSpec PullFlag() {
+  FlagSpec out{"pull", 0, FlagKind::kString, "",
+               "Override the pull_policy of all services: always, missing or never"};
+  out.choices = {"always", "missing", "never"};
+  return out;
+}
+
 Status CheckImageFlags(Invocation& run) {
-  for (const FlagSpec& flag : {ResolveImageFlag(), BuilderFlag()}) {
+  for (const FlagSpec& flag : {ResolveImageFlag(), BuilderFlag(), PullFlag()}) {
     const std::string value = run.flags.String(flag.name);
     if (!run.flags.Given(flag.name) || std::ranges::count(flag.choices, value) > 0) continue;
     return run.Misused("--" + flag.name + " is " + gotext::Quote(value) + ", but must be one of " +
                        Join(flag.choices, ", "));
   }
-  if (run.flags.Bool("build") && run.flags.Bool("no-build")) {
-    return run.Misused("--build and --no-build cannot be used together");
+  for (const std::string flag : {"build", "push", "no-cache"}) {
+    if (run.flags.Bool(flag) && run.flags.Bool("no-build"))
+      return run.Misused("--" + flag + " and --no-build cannot be used together");
   }
   return Status::Ok();
 }
 
 // With these values of pull_policy, a registry's image is preferred to any build.
-bool PrefersPull(const std::string& policy) {
-  return policy == "always" || policy == "refresh" || policy == "daily" || policy == "weekly" ||
-         policy.starts_with("every_");
+bool PrefersPull(const PullPolicy& policy) {
+  return policy.kind == PullPolicy::kAlways || policy.kind == PullPolicy::kRefresh;
+}
+
+// `pull_policy: build` stays, because such an image is in no registry.
+PullPolicy WithPullFlag(const std::string& flag, const PullPolicy& policy) {
+  if (flag.empty() || policy.kind == PullPolicy::kBuild) return policy;
+  if (flag == "always") return {PullPolicy::kAlways};
+  return {flag == "never" ? PullPolicy::kNever : PullPolicy::kMissing};
 }
 
 bool IsOfThisMachine(const std::string& platform) {
@@ -133,17 +160,27 @@ void KeepUntilBuilt(ServiceImage& service) {
 
 class StackImages::Impl {
  public:
-  Impl(Invocation& run, convert::Stack* stack, const pb::ListServicesResponse& stored)
-      : run_(run), logins_(run), earlier_builds_(BuildsOf(stored)) {
-    std::map<std::string, const pb::ServiceSpec*> by_name;
+  Impl(Invocation& run, convert::Stack* stack, const pb::ListServicesResponse& stored,
+       ClusterTags tags)
+      : run_(run),
+        stack_name_(stack->name),
+        tags_(std::move(tags)),
+        logins_(run),
+        earlier_builds_(BuildsOf(stored)) {
+    std::map<std::string, const pb::Service*> by_name;
     for (const pb::Service& service : stored.services()) {
-      by_name[service.spec().annotations().name()] = &service.spec();
+      by_name[service.spec().annotations().name()] = &service;
     }
     services_.reserve(stack->services.size());
     for (auto& [key, wanted] : stack->services) {
       ServiceImage& service = services_.emplace_back(ServiceImage{key, &wanted.spec});
       service.wanted = &wanted;
-      service.stored = by_name[wanted.spec.annotations().name()];
+      service.pull = WithPullFlag(run.flags.String("pull"), wanted.pull);
+      if (const pb::Service* old = by_name[wanted.spec.annotations().name()]) {
+        service.stored = &old->spec();
+        const auto renewal = services::RenewalOf(model::Of(*old));
+        service.pulled_at = renewal ? renewal->at : ToWallTime(old->meta().created_at());
+      }
       if (wanted.build) service.build = &*wanted.build;
       if (DigestIn(service.image()).empty()) service.name = TaggedName(service.image());
       service.has_platform = !wanted.spec.task().placement().platforms().empty();
@@ -169,8 +206,13 @@ class StackImages::Impl {
       if (service.source == ImageSource::kBuild) SWARM_RETURN_IF_ERROR(ChooseBuildOrPull(service));
     }
     FindProviders();
+    LookUpAtLeader();
     for (ServiceImage& service : services_) {
-      if (service.provider == nullptr && service.source == ImageSource::kName) Resolve(service);
+      if (service.source == ImageSource::kBuild)
+        SWARM_RETURN_IF_ERROR(WithServiceContext(service, PrepareService(service)));
+      if (service.provider != nullptr || service.source != ImageSource::kName) continue;
+      Resolve(service);
+      SWARM_RETURN_IF_ERROR(ChooseRenewal(service));
     }
     for (ServiceImage& service : services_) {
       if (service.source == ImageSource::kBuild) SWARM_RETURN_IF_ERROR(ChoosePlatforms(service));
@@ -231,49 +273,26 @@ class StackImages::Impl {
            ImageSource::kBuild;
   }
   bool IsBuildForced(const ServiceImage& service) const {
-    return run_.flags.Bool("build") || service.build->image.empty() ||
-           service.build->pull_policy == "build";
+    return IsBuildAskedFor() || service.build->image.empty() ||
+           service.pull.kind == PullPolicy::kBuild;
+  }
+  bool IsBuildAskedFor() const {
+    return run_.flags.Bool("build") || run_.flags.Bool("push") || run_.flags.Bool("no-cache");
   }
   // Returns "" if --resolve-image was not given.
   std::string ResolveMode() const { return run_.flags.String("resolve-image"); }
   bool AsksRegistries() const { return run_.environment.registry_timeout > Duration::zero(); }
 
-  // --- data that is fetched once, on first use ---
-
-  const Result<swarmd::v1::ListImagesResponse>& ClusterImages() {
-    if (!cluster_images_) cluster_images_.emplace(ListImages(run_));
-    return *cluster_images_;
-  }
-
   // Returns the newest loaded image that `fits`, or null.
   template <class Fits>
-  const swarmd::v1::Image* FindLoaded(const Fits& fits) {
-    if (!ClusterImages().ok()) return nullptr;
+  const swarmd::v1::Image* FindLoaded(const Fits& fits) const {
     const swarmd::v1::Image* out = nullptr;
-    for (const swarmd::v1::Image& image : ClusterImages()->images()) {
+    for (const swarmd::v1::Image& image : tags_.listed().images()) {
       if (!image.loaded() || !fits(image)) continue;
       if (out == nullptr || ToWallTime(image.named_at()) > ToWallTime(out->named_at()))
         out = &image;
     }
     return out;
-  }
-
-  // Returns the digest that the tag was loaded with, or an empty text.
-  std::string LoadedDigest(const std::string& name) {
-    if (!loaded_digests_) {
-      loaded_digests_.emplace();
-      if (!ClusterImages().ok()) return "";
-      // Consider only loaded images: a worker still lists the earlier image of a tag that was
-      // loaded again.
-      swarmd::v1::ListImagesResponse loaded;
-      for (const swarmd::v1::Image& image : ClusterImages()->images()) {
-        if (image.loaded()) *loaded.add_images() = image;
-      }
-      for (const auto& [tag, digest] : rollout::DigestsOfTags(loaded).by_tag)
-        (*loaded_digests_)[TaggedName(tag)] = digest;
-    }
-    const auto found = loaded_digests_->find(name);
-    return name.empty() || found == loaded_digests_->end() ? "" : found->second;
   }
 
   // --- planning ---
@@ -289,28 +308,49 @@ class StackImages::Impl {
       return Status::Ok();
     }
     if (run_.flags.Bool("no-build")) return UseEarlierBuild(service);
-    const Status possible = PrepareService(service);
-    if (possible.ok()) {
-      service.source = ImageSource::kBuild;
-      return possible;
+    // As `docker compose up` does not build, the move from Compose keeps the build that ran.
+    if (service.wanted->has_compose_image && !IsBuildAskedFor() &&
+        service.pull.kind != PullPolicy::kBuild && !PrefersPull(service.pull)) {
+      Note(service.subject() +
+           " keeps the image that Docker Compose ran; its next deployment builds");
+      return Status::Ok();
     }
-    if (service.build->image.empty() || run_.flags.Bool("build") || run_.flags.Given("builder")) {
-      return possible;
-    }
-    // Only warn, so that a file that names an image can be deployed without its sources or a
-    // builder.
-    run_.Warn(service.subject() + ": " + service.name +
-              " is not built: " + Join(Split(possible.message(), '\n'), "; "));
-    return UseEarlierBuild(service);
+    service.source = ImageSource::kBuild;
+    // A name without a slash, such as shop:1, belongs to no repository that a user may push to.
+    service.pushed = run_.flags.Bool("push") && service.build->image.contains('/');
+    return Status::Ok();
+  }
+
+  void Note(const std::string& text) { run_.err += "Note: " + Escaped(text) + "\n"; }
+
+  // Checks that the build can run, and that the nodes can get its image.
+  Status CheckCanBuild(ServiceImage& service) {
+    if (!builder_) builder_.emplace(FindBuilder(run_));
+    SWARM_RETURN_IF_ERROR(builder_->status());
+    convert::Build build = *service.build;
+    build.no_cache |= run_.flags.Bool("no-cache");
+    build.pull |= run_.flags.String("pull") == "always";
+    SWARM_ASSIGN_OR_RETURN(service.prepared,
+                           PrepareBuild(run_, **builder_, build, service.subject()));
+    if (service.pushed) return Status::Ok();
+    const bool names_registry = NamesRegistry(service.build->image);
+    const std::string hint = "\nhint: to push the build to its registry, add --push";
+    if (!tags_.status().ok())
+      return tags_.status().WithMessage(tags_.status().message() + (names_registry ? hint : ""));
+    if (names_registry && tags_.listed().has_nodes_without_pins() &&
+        !run_.flags.Bool("no-validate"))
+      return {Code::kFailedPrecondition,
+              "the Docker Engines among the nodes get images only from registries" + hint};
+    return Status::Ok();
   }
 
   Status PrepareService(ServiceImage& service) {
-    if (!builder_) builder_.emplace(FindBuilder(run_));
-    SWARM_RETURN_IF_ERROR(builder_->status());
-    service.pushed = NamesRegistry(service.build->image);
-    if (!service.pushed) SWARM_RETURN_IF_ERROR(ClusterImages().status());
-    SWARM_ASSIGN_OR_RETURN(service.prepared,
-                           PrepareBuild(run_, **builder_, *service.build, service.subject()));
+    if (const Status bad = CheckCanBuild(service); !bad.ok()) {
+      const bool has_other_image = !service.build->image.empty() || service.stored != nullptr;
+      if (IsBuildAskedFor() || !has_other_image) return bad;
+      return bad.WithMessage(bad.message() +
+                             "\nhint: to deploy an image that is built already, add --no-build");
+    }
     if (service.pushed) service.prepared.labels[kBuiltAsLabel] = service.name;
     for (auto& [name, context] : service.prepared.additional_contexts) {
       if (!context.starts_with(kServiceContext)) continue;
@@ -328,16 +368,14 @@ class StackImages::Impl {
 
   Status UseEarlierBuild(ServiceImage& service) {
     const bool has_image = !service.build->image.empty();
-    const bool runs_name =
-        service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
-    if (runs_name || (has_image && PrefersPull(service.build->pull_policy))) return Status::Ok();
+    if (service.has_same_name() || (has_image && PrefersPull(service.pull))) return Status::Ok();
     if (service.runs_build()) {
       KeepStoredImage(service);
     } else if (const auto* image = FindLoaded([&service](const swarmd::v1::Image& loaded) {
                  return IsBuildOf(loaded.name(), service.name);
                })) {
       ReplaceImage(service, TaggedName(image->name()) + "@" + image->digest(), {});
-    } else if (has_image || !LoadedDigest(service.name).empty()) {
+    } else if (has_image || IsLocal(service.name) || service.wanted->has_compose_image) {
       return Status::Ok();
     } else {
       return {Code::kFailedPrecondition,
@@ -363,7 +401,8 @@ class StackImages::Impl {
   // Gives the service its login, and decides what a registry is asked about its image.
   Status PlanQuery(ServiceImage& service) {
     const ServiceImage& origin = service.provider != nullptr ? *service.provider : service;
-    if (origin.source == ImageSource::kName || NamesRegistry(origin.build->image)) {
+    if (origin.source == ImageSource::kName || origin.pushed ||
+        (origin.source == ImageSource::kEarlierBuild && NamesRegistry(origin.build->image))) {
       SWARM_RETURN_IF_ERROR(logins_.Apply(service.spec));
     }
     if (!AsksRegistries() || service.provider != nullptr) return Status::Ok();
@@ -373,42 +412,79 @@ class StackImages::Impl {
     }
     if (service.source != ImageSource::kBuild) return Status::Ok();
     const bool may_be_pulled = !IsBuildForced(service) && !KeepsRunningBuilds(service) &&
-                               service.build->pull_policy != "never" && ResolveMode() != "never" &&
-                               LoadedDigest(service.name).empty();
+                               service.pull.kind != PullPolicy::kNever &&
+                               ResolveMode() != "never" && !IsLocal(service.name);
     if (!service.pushed && !may_be_pulled) return Status::Ok();
     // Ask with the user's login, because without it a private image would look like a missing
     // image.
     const Result<std::string> own = logins_.Find(service.name);
     if (!own.ok()) run_.Warn(OneLine(own.status().message()));
     if (own.ok() && !own->empty()) login = *own;
-    service.query = ImageQuery{service.name, login, service.pushed ? kBuiltAsLabel : ""};
+    service.query = ImageQuery{service.name, login, kBuiltAsLabel};
     return Status::Ok();
   }
 
   // Returns whether the service already runs a build and should keep running builds.
   static bool KeepsRunningBuilds(const ServiceImage& service) {
-    return service.runs_build() && !PrefersPull(service.build->pull_policy);
+    return service.runs_build() && !PrefersPull(service.pull);
+  }
+
+  // Returns whether the tag stands for an image that was built or loaded, and is in no registry.
+  bool IsLocal(const std::string& tag) const {
+    return !tags_.LoadedDigest(tag).empty() || tags_.IsOnlyInEngine(tag);
   }
 
   // Returns whether to ask a registry for the digest of the service's image.
-  bool ShallResolve(const ServiceImage& service) {
+  bool ShallResolve(const ServiceImage& service) const {
     if (ResolveMode() == "never" || services::RegistryOf(service.image()).empty()) return false;
-    const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
+    const bool same = service.has_same_name();
     if (same && (ResolveMode() == "changed" || service.name.empty())) return false;
-    const bool has_digest = same && !DigestIn(service.stored->task().container().image()).empty();
-    const bool asks = !ResolveMode().empty() || (same && FollowsTag(service, has_digest));
-    return asks && LoadedDigest(service.name).empty();
+    const bool asks = !ResolveMode().empty() || (same && FollowsTag(service));
+    return asks && tags_.LoadedDigest(service.name).empty();
   }
 
-  // Returns whether a stored service should move to the image that its tag refers to now.
-  bool FollowsTag(const ServiceImage& service, bool has_digest) {
-    if (!ResolveMode().empty()) return ResolveMode() == "always";
-    if (service.wanted->always_pulls) return true;
-    // A leader that pins tags stores each service's digest itself. With any other leader, a digest
-    // in the spec must be refreshed here, or it would never change.
-    return has_digest && !PinsTags();
+  // Returns whether a stored service moves to the image that its tag has in the registry now.
+  bool FollowsTag(const ServiceImage& service) const {
+    if (service.pull.kind == PullPolicy::kAlways) return true;
+    if (service.pull.kind == PullPolicy::kRefresh)
+      return run_.now - service.pulled_at >= service.pull.refresh_after;
+    if (service.pull.kind != PullPolicy::kUnset) return false;
+    const bool has_digest = !service.digest_in_name().empty();
+    // Without pins, nothing is known of the data in an image's VOLUMEs. Behave as Swarm does.
+    if (!tags_.are_pinned()) return has_digest;
+    // A job takes the image of its stack's other services, whose data it may migrate.
+    const auto leads = [&service](const ServiceImage& other) {
+      return !model::Of(*other.spec).IsJob() && rollout::HaveSameTag(*other.spec, *service.spec);
+    };
+    if (model::Of(*service.spec).IsJob() && !has_digest && std::ranges::any_of(services_, leads))
+      return false;
+    return !HasData(service) && (has_digest || tags_.RunsPulledImage(*service.stored));
   }
-  bool PinsTags() { return ClusterImages().ok() && ClusterImages()->pins_tags(); }
+
+  bool HasData(const ServiceImage& service) const {
+    return tags_.HasData(*service.spec) || tags_.HasData(*service.stored);
+  }
+
+  // Asks the leader about the tags that this machine could not look up. The leader has the nodes'
+  // logins and CAs, and may be the only one that reaches the registry.
+  void LookUpAtLeader() {
+    swarmd::v1::ListImagesRequest request;
+    request.set_stack(stack_name_);
+    for (const ServiceImage& service : services_) {
+      if (service.source == ImageSource::kName && service.query && service.has_same_name() &&
+          ResolveMode().empty() && !answers_.at(*service.query).ok())
+        request.add_look_up(service.spec->annotations().name());
+    }
+    if (request.look_up().empty() || !tags_.are_pinned()) return;
+    const auto answer = ListImages(run_, std::move(request));
+    if (!answer.ok()) return;
+    for (const ServiceImage& service : services_) {
+      const auto found = answer->of_stack().services().find(service.spec->annotations().name());
+      if (!service.query || found == answer->of_stack().services().end()) continue;
+      if (const std::string& digest = found->second.registry_digest(); registry::IsDigest(digest))
+        answers_.insert_or_assign(*service.query, RegistryImage{digest, {}, ""});
+    }
+  }
 
   // Decides from the registry's answer whether the service's image is built or pulled. If the
   // registry has an image of that name that swarmctl did not build, that image is pulled, unless a
@@ -419,24 +495,25 @@ class StackImages::Impl {
     service.takes_tag =
         answer.ok() ? answer->label == service.name : answer.status().code() == Code::kNotFound;
     if (IsBuildForced(service) || KeepsRunningBuilds(service)) return Status::Ok();
-    const bool pulls = answer.ok() && PrefersPull(service.build->pull_policy);
-    // Docker Hub answers with unclear errors for names that are only meant for local builds. So a
-    // registry's error prevents a build only if the image would be pushed.
-    if (!pulls && (service.takes_tag || (!answer.ok() && !service.pushed))) return Status::Ok();
+    const bool is_foreign = answer.ok() && !service.takes_tag;
+    // If the registry is down, a service that runs the registry's image keeps it.
+    const bool keeps_pulled = !answer.ok() && !service.takes_tag && service.has_same_name() &&
+                              tags_.RunsPulledImage(*service.stored);
+    const bool pulls = answer.ok() && PrefersPull(service.pull);
+    if (!pulls && !is_foreign && !keeps_pulled) return Status::Ok();
     service.source = ImageSource::kName;
-    if (!pulls) {
+    if (!PrefersPull(service.pull)) {
       run_.Warn(service.subject() + ": " + service.name + " is not built, because " +
                 (answer.ok() ? "its registry has an image of that name"
-                             : "its registry may have an image of that name (" +
+                             : "it runs the image of its registry, which has not answered (" +
                                    answer.status().message() + ")") +
                 "; to build it, add --build or set `pull_policy: build`");
     }
-    if (!service.pushed) SWARM_RETURN_IF_ERROR(logins_.Apply(service.spec));
     // The services that name this image share its query.
     const ImageQuery query = *service.query;
     for (ServiceImage& other : services_) {
       if (&other != &service && other.provider != &service) continue;
-      if (&other != &service && !service.pushed) SWARM_RETURN_IF_ERROR(logins_.Apply(other.spec));
+      SWARM_RETURN_IF_ERROR(logins_.Apply(other.spec));
       other.query = ShallResolve(other) ? std::optional(query) : std::nullopt;
     }
     return Status::Ok();
@@ -444,20 +521,18 @@ class StackImages::Impl {
 
   // Sets the image of a service without a build, from the registry's answer or the stored service.
   void Resolve(ServiceImage& service) {
-    service.wanted->always_pulls = FollowsTag(service, false);
-    const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
-    const std::string digest = same ? DigestIn(service.stored->task().container().image()) : "";
+    const bool same = service.has_same_name();
+    const std::string digest = service.digest_in_name();
     if (service.query) {
       const Result<RegistryImage>& answer = answers_.at(*service.query);
       // Without --resolve-image, a stored tag is not replaced by a digest.
       const bool stays_tag = same && digest.empty() && ResolveMode().empty();
-      if (answer.ok() && stays_tag) service.wanted->newest_digest = answer->digest;
       // A rate-limited registry reports the digest, but no platforms.
       if (answer.ok() && !stays_tag && (answer->digest != digest || !answer->platforms.empty())) {
         return PinImage(*answer, service.spec);
       }
       if (!answer.ok() && !service.name.empty()) {
-        const bool keeps_digest = !digest.empty() || stays_tag || (same && PinsTags());
+        const bool keeps_digest = !digest.empty() || stays_tag || (same && tags_.are_pinned());
         run_.Warn(service.subject() + ": " + services::RegistryOf(service.name) +
                   " gave no digest for " + service.name + ": " + answer.status().message() +
                   (keeps_digest ? "; the service keeps its current digest"
@@ -466,12 +541,52 @@ class StackImages::Impl {
     }
     if (!same) return;
     // If an image was loaded under the tag since the last deployment, the tag refers to that image.
-    if (AsksRegistries() && FollowsTag(service, !digest.empty())) {
-      const std::string loaded = LoadedDigest(service.name);
-      if (!loaded.empty() && digest.empty()) service.wanted->newest_digest = loaded;
-      if (!loaded.empty() && !digest.empty() && loaded != digest) return;
+    const std::string loaded = tags_.LoadedDigest(service.name);
+    if (loaded.empty() || digest.empty() || loaded == digest) KeepStoredImage(service);
+  }
+
+  // Decides whether a service whose image stays a tag takes the tag's newest image, and from where.
+  Status ChooseRenewal(ServiceImage& service) {
+    if (!registry::IsMovableTag(service.image())) return Status::Ok();
+    const bool is_same =
+        service.stored != nullptr && service.stored->task().container().image() == service.image();
+    std::optional<ImageOrigin>& renewal = service.wanted->renewal;
+    if (service.wanted->pull.kind == PullPolicy::kNever && service.pull.kind == PullPolicy::kNever)
+      option::kPull.Set(service.spec->mutable_annotations()->mutable_labels(), "false");
+    if (service.pull.kind == PullPolicy::kNever && !is_same && !service.wanted->has_compose_image &&
+        !tags_.MayHave(service.name) && !run_.flags.Bool("no-validate")) {
+      return {Code::kFailedPrecondition,
+              service.wanted->place + ": " + service.subject() + ": no node has the image " +
+                  service.name +
+                  ", and it may not be pulled\nhint: load it with `swarmctl image load`, or change "
+                  "pull_policy"};
     }
-    KeepStoredImage(service);
+    const bool is_loaded = !tags_.LoadedDigest(service.name).empty();
+    if (is_same) {
+      if (tags_.WasReplaced(*service.stored)) renewal = ImageOrigin::kNode;
+      if (!service.query || !answers_.at(*service.query).ok()) return Status::Ok();
+      const std::string& newest = answers_.at(*service.query)->digest;
+      if (!tags_.are_pinned() && !model::Of(*service.spec).IsJob()) {
+        run_.Warn(service.subject() +
+                  ": the cluster does not know which image it runs, so it may not be the newest; "
+                  "`swarmctl service restart " +
+                  service.spec->annotations().name() + "` pulls the image again");
+      }
+      if (tags_.HasDigest(*service.stored) && !tags_.Runs(*service.stored, newest) &&
+          (!renewal || PrefersPull(service.pull)))
+        renewal = ImageOrigin::kRegistry;
+    } else if (!tags_.are_pinned() || is_loaded) {
+      return Status::Ok();
+    } else if (service.stored == nullptr) {
+      const bool is_kept =
+          service.wanted->has_compose_image && service.pull.kind == PullPolicy::kRefresh;
+      if (PrefersPull(service.pull) && !is_kept) renewal = ImageOrigin::kRegistry;
+    } else if (!PrefersPull(service.pull) && (service.pull.kind != PullPolicy::kUnset ||
+                                              HasData(service) || IsLocal(service.name))) {
+      // Nodes pull a changed name, unless they are told to take the image that they have.
+      renewal = ImageOrigin::kNode;
+    }
+    return Status::Ok();
   }
 
   Status ChoosePlatforms(ServiceImage& service) {
@@ -643,13 +758,13 @@ class StackImages::Impl {
   }
 
   Invocation& run_;
+  const std::string stack_name_;
+  const ClusterTags tags_;
   Logins logins_;
   const std::set<std::string> earlier_builds_;
   std::vector<ServiceImage> services_;  // in the stack's order
   std::map<std::string, ServiceImage*> by_key_;
   std::optional<Result<Builder>> builder_;
-  std::optional<Result<swarmd::v1::ListImagesResponse>> cluster_images_;
-  std::optional<std::map<std::string, std::string>> loaded_digests_;
   std::optional<pb::ListNodesResponse> nodes_;
   std::set<std::string> platforms_;  // the platforms of all builds
   ImageAnswers answers_;
@@ -663,14 +778,20 @@ std::vector<FlagSpec> StackImageFlags() {
       {"build", 0, FlagKind::kBool, "",
        "Build every service that has `build`, even if a registry has its image"},
       {"no-build", 0, FlagKind::kBool, "", "Do not build; services keep their last built images"},
+      {"no-cache", 0, FlagKind::kBool, "", "Build without the builder's cache"},
+      {"push", 0, FlagKind::kBool, "",
+       "Build, and push the images to their registries instead of loading them into the cluster"},
       BuilderFlag(),
+      PullFlag(),
       ResolveImageFlag(),
       RegistryLoginFlag()};
 }
 
 Result<StackImages> StackImages::Plan(Invocation& run, convert::Stack* stack,
-                                      const pb::ListServicesResponse& stored) {
-  auto impl = std::make_unique<Impl>(run, stack, stored);
+                                      const pb::ListServicesResponse& stored, ClusterTags tags) {
+  // Without the answer, an image that was loaded again or a Compose project would be overlooked.
+  if (rollout::IsUnanswered(tags.status())) return tags.status();
+  auto impl = std::make_unique<Impl>(run, stack, stored, std::move(tags));
   SWARM_RETURN_IF_ERROR(impl->Plan());
   return StackImages(std::move(impl));
 }

@@ -7,12 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "builder/cluster_tags.h"
 #include "cli/command.h"
 #include "convert/stack.h"
 
 namespace swarm::ctl {
 
-// --build, --no-build, --builder, --resolve-image and --with-registry-auth.
+// The flags that say when images are built, pulled and pushed.
 std::vector<FlagSpec> StackImageFlags();
 
 // The image that a service would run after a build. The ID and the digest are zeros, because they
@@ -29,11 +30,15 @@ class StackImages {
  public:
   // Sets the image, the platforms and the login in the spec of each service of `stack`. `stack` and
   // `run` must outlive the result. `stored` has the stack's current services; their logins and
-  // digests are kept unless something replaces them. A service that is to be built keeps its stored
-  // image until Build is called. Plan also checks that the builds can start. It queries registries,
-  // but changes nothing.
+  // digests are kept unless something replaces them. A service that is to take the newest image of
+  // its tag gets a `renewal`. A service that is to be built keeps its stored image until Build is
+  // called. Plan also checks that the builds can start. It queries registries, but changes nothing.
   static Result<StackImages> Plan(Invocation& run, convert::Stack* stack,
-                                  const pb::ListServicesResponse& stored);
+                                  const pb::ListServicesResponse& stored, ClusterTags tags);
+  static Result<StackImages> Plan(Invocation& run, convert::Stack* stack,
+                                  const pb::ListServicesResponse& stored) {
+    return Plan(run, stack, stored, ClusterTags::Read(run, *stack));
+  }
   StackImages(StackImages&&) noexcept;
   ~StackImages();
 

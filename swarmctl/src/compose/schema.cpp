@@ -44,7 +44,6 @@ std::span<const Row> Table() {
   constexpr std::int64_t kMaxInt32 = std::numeric_limits<std::int32_t>::max();
   constexpr std::string_view kDerivedMac =
       "a MAC address follows from the IPv4 address; for a constant one, set ipv4_address";
-  constexpr std::string_view kBuildYourself = "build the image yourself if it needs this";
   // The keys that describe one container, without those for a service's ports, order and replicas.
   constexpr std::string_view kKeysOfContainer =
       "annotations blkio_config cap_add cap_drop cgroup cgroup_parent command configs cpu_count "
@@ -221,7 +220,7 @@ std::span<const Row> Table() {
       Row("services.provider.options", kAnything),
       Row("services.provider.type", kText),
       Row("services.pull_policy", kText),
-      Row("services.pull_refresh_after", kText).Refused("remove it"),
+      Row("services.pull_refresh_after", kDuration),
       Row("services.read_only", kBoolean),
       Row("services.restart", kText),
       Row("services.runtime", kText),
@@ -272,31 +271,33 @@ std::span<const Row> Table() {
       Row("services.build.additional_contexts", kPairs).Path(PathKind::kContext),
       Row("services.build.args", kVariables),
       Row("services.build.cache_from", kTexts),
-      Row("services.build.cache_to", kTexts).Refused(kBuildYourself),
+      Row("services.build.cache_to", kTexts),
       Row("services.build.context", kText).Path(PathKind::kContext),
       Row("services.build.dockerfile", kText),
       Row("services.build.dockerfile_inline", kText),
-      Row("services.build.entitlements", kTexts).Refused(kBuildYourself),
+      Row("services.build.entitlements", kTexts),
       Row("services.build.extra_hosts", kHosts),
-      Row("services.build.isolation", kText).Refused(kBuildYourself),
+      Row("services.build.isolation", kText)
+          .Refused("only Windows has it; remove it")
+          .Unless("default"),
       Row("services.build.labels", kPairs),
       Row("services.build.network", kText),
       Row("services.build.no_cache", kBoolean),
-      Row("services.build.no_cache_filter", kTexts).OrOne().Refused(kBuildYourself),
+      Row("services.build.no_cache_filter", kTexts).OrOne(),
       Row("services.build.platforms", kTexts),
-      Row("services.build.privileged", kBoolean).Refused(kBuildYourself),
-      Row("services.build.provenance", kText).Refused(kBuildYourself),
+      Row("services.build.privileged", kBoolean),
+      Row("services.build.provenance", kText),
       Row("services.build.pull", kBoolean),
-      Row("services.build.sbom", kText).Refused(kBuildYourself),
+      Row("services.build.sbom", kText),
       Row("services.build.secrets", kMaps)
           .Short("source")
           .Merges(kBySecret)
           .Like("services.configs"),
-      Row("services.build.shm_size", kSize).Refused(kBuildYourself),
+      Row("services.build.shm_size", kSize),
       Row("services.build.ssh", kSshKeys).Path().Merges(kByPrefix),
       Row("services.build.tags", kTexts),
       Row("services.build.target", kText),
-      Row("services.build.ulimits", kUlimits).Like("services.ulimits").Refused(kBuildYourself),
+      Row("services.build.ulimits", kUlimits).Like("services.ulimits"),
 
       Row("services.deploy", kMap),
       Row("services.deploy.endpoint_mode", kWord).Words("vip dnsrr"),

@@ -2,6 +2,7 @@
 // and labels that Docker's client gives them.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,6 +14,7 @@
 #include "manager/client.h"
 #include "model/option.h"
 #include "rollout/objects.h"
+#include "service/image_renewal.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl::convert {
@@ -71,12 +73,26 @@ struct Build {
   std::vector<std::string> platforms;  // build.platforms, or else the service's platform
   std::vector<std::string> ssh;        // "id" or "id=path"
   std::vector<std::string> cache_from;
+  std::vector<std::string> cache_to;
+  std::vector<std::string> no_cache_filter;
+  std::vector<std::string> entitlements;
+  std::vector<std::string> ulimits;  // "name=soft:hard"
+  std::string provenance;
+  std::string sbom;
+  std::int64_t shm_size = 0;
   std::vector<std::string> extra_hosts;  // "host=address"
   std::vector<std::string> tags;
   std::vector<BuildSecret> secrets;
   // The service's `image`. If it is empty, the spec has the image "STACK-SERVICE:latest".
   std::string image;
-  std::string pull_policy;  // the service's `pull_policy`; may be empty
+};
+
+// The keys `pull_policy` and `pull_refresh_after`.
+struct PullPolicy {
+  // With kUnset, a deployment pulls for a service without data.
+  enum Kind : unsigned char { kUnset, kMissing, kAlways, kRefresh, kNever, kBuild };
+  Kind kind = kUnset;
+  Duration refresh_after = {};
 };
 
 enum class Condition : unsigned char { kStarted, kHealthy, kCompleted };
@@ -111,9 +127,12 @@ struct StackService {
   std::map<std::string, Need> needs;
   std::optional<Build> build;
   std::vector<Bind> binds;
-  bool always_pulls = false;  // whether each deployment looks for a new image under the tag
-  // The tag's current digest, if the deployment looked it up but the spec keeps the plain tag.
-  std::string newest_digest;
+  PullPolicy pull;
+  // Set if the deployment gives the service the newest image of its tag, while the name stays a
+  // tag.
+  std::optional<services::ImageOrigin> renewal;
+  // Whether its node has the image of a Compose container that the service replaces.
+  bool has_compose_image = false;
   // Whether the files give these orders. A specification cannot tell stop-first from no order.
   bool has_update_order = false;
   bool has_rollback_order = false;

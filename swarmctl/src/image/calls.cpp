@@ -60,8 +60,8 @@ Status CannotRead(const std::string& path) {
   return {Code::kInvalidArgument, "cannot read " + path + ": " + ToLower(std::strerror(errno))};
 }
 
-Result<api::ListImagesResponse> ListImages(Invocation& run) {
-  return Call(run, api::Images::kListImages, api::ListImagesRequest());
+Result<api::ListImagesResponse> ListImages(Invocation& run, api::ListImagesRequest request) {
+  return Call(run, api::Images::kListImages, std::move(request));
 }
 
 Result<api::RemoveImagesResponse> RemoveImage(Invocation& run, const std::string& image,

@@ -10,7 +10,8 @@
 
 namespace swarm::ctl {
 
-Result<swarmd::v1::ListImagesResponse> ListImages(Invocation& run);
+Result<swarmd::v1::ListImagesResponse> ListImages(Invocation& run,
+                                                  swarmd::v1::ListImagesRequest request = {});
 Result<swarmd::v1::RemoveImagesResponse> RemoveImage(Invocation& run, const std::string& image,
                                                      bool force);
 Result<swarmd::v1::RemoveImagesResponse> PruneImages(Invocation& run, bool all);

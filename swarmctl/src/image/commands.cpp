@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "access/owner_command.h"
+#include "builder/old_builds.h"
 #include "cli/command.h"
 #include "cli/registration.h"
 #include "image/archive_name.h"
@@ -144,7 +145,10 @@ Status Prune(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("prune"));
   SWARM_ASSIGN_OR_RETURN(const auto removed, PruneImages(run, run.flags.Bool("all")));
   ShowRemoved(run, removed);
-  run.out += "Total reclaimed space: " + IecBytes(removed.freed_bytes()) + "\n";
+  SWARM_ASSIGN_OR_RETURN(const auto builds, RemoveAllUnusedBuilds(run));
+  ShowRemoved(run, builds);
+  run.out +=
+      "Total reclaimed space: " + IecBytes(removed.freed_bytes() + builds.freed_bytes()) + "\n";
   return Status::Ok();
 }
 
@@ -171,7 +175,7 @@ Command ImageCommands() {
            {"prune",
             {},
             "",
-            "Remove unused images from all nodes",
+            "Remove unused images and builds from all nodes",
             {{"all", 'a', FlagKind::kBool, "", "Also remove loaded images that no service needs"}},
             {},
             Prune},

@@ -21,6 +21,7 @@
 #include "registry/logins.h"
 #include "registry/reference.h"
 #include "rollout/plan_text.h"
+#include "service/image_renewal.h"
 #include "service/warnings.h"
 #include "services/admission_warnings.h"
 #include "services/earlier_spec.h"
@@ -269,6 +270,24 @@ bool ChangesSpec(const Flags& flags) {
          });
 }
 
+// Handles --pull. Naming the present tag again together with --force means the same.
+Status ApplyPull(Invocation& run, const pb::ServiceSpec& stored, pb::ServiceSpec* spec) {
+  const std::string& image = spec->task().container().image();
+  const bool is_same = image == stored.task().container().image();
+  if (!is_same) option::kImageRenewal.Erase(spec->mutable_annotations()->mutable_labels());
+  if (run.flags.Bool("pull") && !registry::IsMovableTag(image)) {
+    return {Code::kFailedPrecondition,
+            "the image " + Escaped(image) +
+                " is no tag, so it cannot change\nhint: name a tag with --image"};
+  }
+  const bool repeats_tag = run.flags.Given("image") && run.flags.Bool("force");
+  if (!is_same || !registry::IsMovableTag(image) || (!run.flags.Bool("pull") && !repeats_tag))
+    return Status::Ok();
+  spec->mutable_task()->set_force_update(stored.task().force_update() + 1);
+  services::AskForRenewal({services::ImageOrigin::kRegistry, run.now}, spec);
+  return Status::Ok();
+}
+
 Status UpdateService(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
@@ -280,12 +299,13 @@ Status UpdateService(Invocation& run) {
   if (run.flags.Bool("rollback")) return UndoLastUpdate(run, service);
   pb::UpdateServiceRequest request = UpdateOf(service);
   SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kUpdate, request.mutable_spec()));
+  SWARM_RETURN_IF_ERROR(ApplyPull(run, service.spec(), request.mutable_spec()));
   if (google::protobuf::util::MessageDifferencer::Equals(request.spec(), service.spec())) {
     const bool names_tag = run.flags.Given("image") &&
                            registry::IsMovableTag(service.spec().task().container().image());
     return {Code::kFailedPrecondition,
             names_tag ? "no changes detected\n"
-                        "hint: to use the image that the tag points to now, add --force"
+                        "hint: to use the image that the tag points to now, add --pull"
                       : "no changes detected"};
   }
   SWARM_ASSIGN_OR_RETURN(const auto response,

@@ -250,6 +250,8 @@ std::vector<FlagSpec> ServiceFlags(ServiceVerb verb) {
     Describe(&out, "mode", {"replicated", "global", "replicated-job", "global-job"});
   } else {
     out.push_back({"force", 0, K::kBool, "", "Force tasks to restart even if nothing has changed"});
+    out.push_back(
+        {"pull", 0, K::kBool, "", "Restart the tasks with the newest image of their tag"});
     out.push_back({"rollback", 0, K::kBool, "",
                    "Return to the settings before the last update, like `service rollback`"});
     Add(&out, "Adding and removing list items", PartialChanges());

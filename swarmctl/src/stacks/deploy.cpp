@@ -32,8 +32,10 @@
 #include "stacks/project_mounts.h"
 #include "stacks/release.h"
 #include "stacks/rollback.h"
+#include "stacks/takeover.h"
 #include "stacks/validate.h"
 #include "swarmd/v1/grants.calls.h"
+#include "swarmkit/v1/control.calls.h"
 #include "wait/failure_cause.h"
 #include "wait/wait.h"
 
@@ -167,7 +169,9 @@ class Deployment {
     // Complete the services of the files with mounts, labels and images.
     AdaptMounts();
     SWARM_RETURN_IF_ERROR(AddLabels());
-    SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run_, &stack_, stored_));
+    const ClusterTags tags = ClusterTags::Read(run_, stack_);
+    SWARM_RETURN_IF_ERROR(FindComposeProject(tags.listed().of_stack()));
+    SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run_, &stack_, stored_, tags));
     const PlannedBuilds builds = images.Builds();
 
     // Compare the services with the cluster.
@@ -209,6 +213,17 @@ class Deployment {
     return LabelProjectNode(run_, facts_, stored_, &stack_);
   }
 
+  Status FindComposeProject(const swarmd::v1::StackImageFacts& facts) {
+    pb::ListNodesResponse nodes;
+    if (HasComposeContainers(facts)) {
+      SWARM_ASSIGN_OR_RETURN(nodes,
+                             run_.client.Call(pb::Control::kListNodes, pb::ListNodesRequest()));
+    }
+    takeover_ = PlanTakeover(facts, nodes, stored_, &stack_);
+    for (const std::string& warning : takeover_.warnings) run_.Warn(warning);
+    return Status::Ok();
+  }
+
   Status ReadState() {
     SWARM_ASSIGN_OR_RETURN(state_, ReadClusterState(run_.client, stack_));
     if (!stored_.services().empty()) ReadDigests(run_, stack_.name, &state_);
@@ -222,6 +237,8 @@ class Deployment {
   // Prints the warnings and notes, and fails if the plan has errors or the managers refuse it.
   Status ReviewPlan(const PlannedBuilds& builds) {
     plan_.errors.insert(plan_.errors.begin(), mounts_.errors.begin(), mounts_.errors.end());
+    plan_.errors.append_range(takeover_.errors);
+    plan_.notes.append_range(takeover_.notes);
     for (const std::string& warning : plan_.warnings) run_.Warn(warning);
     for (const ServiceStep& step : plan_.services) labels_.Warn(step.where, step.spec);
     if (run_.flags.Bool("no-validate")) {
@@ -269,6 +286,7 @@ class Deployment {
   LabelCheck labels_{run_};
   MountFacts facts_;
   MountReport mounts_;
+  Takeover takeover_;
   pb::ListServicesResponse stored_;  // the stack's services before this deployment
   ClusterState state_;
   Plan plan_;  // points into state_

@@ -13,6 +13,7 @@
 #include "registry/reference.h"
 #include "rollout/plan_text.h"
 #include "rollout/tags.h"
+#include "service/image_renewal.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "service/warnings.h"
@@ -104,6 +105,7 @@ class Planner {
           PreStartRuns pre_start_runs = {})
       : stack_(stack),
         state_(state),
+        now_(now),
         prune_(prune),
         pre_start_runs_(std::move(pre_start_runs)),
         facts_(state.facts),
@@ -216,11 +218,13 @@ class Planner {
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
       Link(service.pre_start_of.empty() ? key : service.pre_start_of, &step);
       KeepAutoscaledReplicas(service, &step);
-      step.renews_image = HasNewImage(service, step);
+      LabelRenewal(service.renewal, &step);
       SpareUnchangedJob(stack_.name, &step);
       ChooseAction(stack_.name, names_, &step, &plan_);
       RestartWithDependencies(service, steps, plan_, &step);
       CheckVolumesOfStep(service, step);
+      if (service.renewal && !step.renews_image && KeepsItsTag(step))
+        step.description.push_back(rollout::NewContentText(step.spec.task().container().image()));
       WarnOfImage(step);
       if (step.action == Action::kNone) HandleUnchangedService(&step);
       WarnOfService(step, ReportObstacle(service, step));
@@ -267,34 +271,34 @@ class Planner {
     }
   }
 
-  bool HasNewImage(const convert::StackService& service, const ServiceStep& step) {
-    if (service.newest_digest.empty() || step.stored == nullptr) return false;
-    const auto running = state_.digests.find(step.stored->id());
-    if (running != state_.digests.end()) return running->second != service.newest_digest;
-    if (!model::Of(step.spec).IsJob())
-      Warn("service " + step.name(),
-           "the cluster does not know which image it runs, so it may not be the newest; "
-           "`swarmctl service restart " +
-               step.name() + "` pulls the image again");
-    return false;
+  static bool KeepsItsTag(const ServiceStep& step) {
+    return step.stored != nullptr && HaveSameImage(step.stored->spec(), step.spec);
   }
 
-  // Warns if the service keeps its image although its tag has moved. Also warns if a service with a
-  // migration job has the label swarm.image-updates. Neither those updates nor `service restart`
-  // run the migration.
+  // Asks for the tag's newest image, or else keeps the label of the last such request.
+  void LabelRenewal(std::optional<services::ImageOrigin> origin, ServiceStep* step) const {
+    if (KeepsItsTag(*step)) {
+      if (const std::string* last = model::Of(*step->stored).TextOf(option::kImageRenewal))
+        option::kImageRenewal.Set(step->spec.mutable_annotations()->mutable_labels(), *last);
+    }
+    if (!origin) return;
+    services::AskForRenewal({*origin, now_}, &step->spec);
+    // A forced update would start a scheduled job, whose next run gets the image anyway.
+    step->renews_image = KeepsItsTag(*step) && !model::Of(step->spec).IsScheduledJob();
+  }
+
+  // Notes if the service keeps its image although its tag has moved. Warns if a service with a
+  // migration job has the label swarm.image-updates, because those updates do not run the
+  // migration.
   void WarnOfImage(const ServiceStep& step) {
     const bool has_migration = std::ranges::any_of(step.needs, [&](const ServiceStep::Need& need) {
       const pb::ServiceSpec& job = plan_.services[need.step].spec;
       return need.waits && model::Of(job).RunsOnce() && rollout::HaveSameTag(job, step.spec);
     });
     if (KeepsItsImage(step) && state_.moved_tags.contains(step.stored->id())) {
-      Warn("service " + step.name(),
-           "its tag now points to another image, but the service keeps its current image; " +
-               (has_migration
-                    ? "to migrate and update it, give it `pull_policy: always`, or update all "
-                      "images with `swarmctl stack deploy " +
-                          stack_.name + " --resolve-image always`"
-                    : "`swarmctl service restart " + step.name() + "` gives it the new image"));
+      plan_.notes.push_back("service " + step.name() +
+                            " keeps its image, although its tag now points to another one; to "
+                            "update it, deploy with --pull always");
     }
     const model::Service service = model::Of(step.spec);
     if (has_migration && !service.IsJob() && service.Value(option::kImageUpdates))
@@ -304,7 +308,7 @@ class Planner {
   }
 
   // Returns whether the service runs a newer image of the job's tag than the job last ran, as after
-  // `service restart` or an image update.
+  // `service update --pull` or an image update.
   bool IsAheadOf(const ServiceStep& step, const ServiceStep& job) const {
     const auto own = state_.digests.find(step.stored == nullptr ? "" : step.stored->id());
     const auto jobs_own = state_.digests.find(job.stored->id());
@@ -344,36 +348,24 @@ class Planner {
     }
   }
 
-  // The leader gives a job or a new service the image that the stack already runs under its tag,
-  // unless its update is forced. So force the update if the user asks for the newest image, or if
-  // this release gives the newest image to another service, which may be written later.
+  // The leader gives a job or a new service the image that the stack already runs under its tag. If
+  // this release gives that tag's newest image to another service, which may be written later, they
+  // must ask for it too.
   void AskForNewestImages() {
-    // Go backwards, so that a new service is decided before its migrations.
-    for (std::size_t i = plan_.services.size(); i-- > 0 && state_.pins_tags;) {
+    for (std::size_t i = 0; i < plan_.services.size(); ++i) {
       ServiceStep& step = plan_.services[i];
-      const convert::StackService& service = stack_.services[i].second;
-      const auto may_run_older_image = [&](const pb::Service& other) {
-        const auto digest = state_.digests.find(other.id());
-        return IsServiceOf(stack_.name, other) && !model::Of(other).IsJob() &&
-               rollout::HaveSameTag(other.spec(), step.spec) &&
-               (digest == state_.digests.end() || digest->second != service.newest_digest);
-      };
-      const auto gets_new_image = [&](const ServiceStep& other) {
-        return !model::Of(other.spec).IsJob() && rollout::HaveSameTag(other.spec, step.spec) &&
-               (IsCreated(other) ? other.spec.task().force_update() > 0 : !KeepsItsImage(other));
-      };
-      const bool runs =
-          IsCreated(step) || (model::Of(step.spec).IsJob() && step.action != Action::kNone);
-      if (!runs || model::Of(step.spec).RunsOnlyOnSchedule() ||
-          !registry::IsMovableTag(step.spec.task().container().image()) ||
-          std::ranges::none_of(state_.services.services(), may_run_older_image) ||
-          (!service.always_pulls && std::ranges::none_of(plan_.services, gets_new_image)))
+      const model::Service service = model::Of(step.spec);
+      const bool runs = IsCreated(step) || (service.IsJob() && step.action != Action::kNone);
+      if (!runs || stack_.services[i].second.renewal || service.RunsOnlyOnSchedule() ||
+          !registry::IsMovableTag(service.container().image()))
         continue;
-      if (IsCreated(step)) {
-        step.spec.mutable_task()->set_force_update(1);
-      } else if (!std::exchange(step.renews_image, true)) {
-        ChooseAction(stack_.name, names_, &step, &plan_);
-      }
+      const auto leader = std::ranges::find_if(stack_.services, [&step](const auto& other) {
+        return other.second.renewal && !model::Of(other.second.spec).IsJob() &&
+               rollout::HaveSameTag(other.second.spec, step.spec);
+      });
+      if (leader == stack_.services.end()) continue;
+      LabelRenewal(leader->second.renewal, &step);
+      if (!IsCreated(step)) ChooseAction(stack_.name, names_, &step, &plan_);
     }
   }
 
@@ -462,6 +454,7 @@ class Planner {
 
   const convert::Stack& stack_;
   const ClusterState& state_;
+  const WallTime now_;
   const bool prune_;
   PreStartRuns pre_start_runs_;
   services::ClusterFacts facts_;  // includes the networks that are to be created

@@ -21,6 +21,7 @@ pb::ServiceSpec ComparedPart(pb::ServiceSpec spec) {
   spec.mutable_task()->clear_force_update();
   if (spec.task().has_container()) spec.mutable_task()->mutable_container()->clear_pull_options();
   spec.mutable_annotations()->mutable_labels()->erase(kImageLabel);
+  option::kImageRenewal.Erase(spec.mutable_annotations()->mutable_labels());
   return spec;
 }
 

@@ -10,6 +10,8 @@
 #include "base/json.h"
 #include "model/service.h"
 #include "registry/login.h"
+#include "registry/reference.h"
+#include "service/image_renewal.h"
 #include "service/label_warnings.h"
 #include "swarm/registries.h"
 #include "swarm/routes.h"
@@ -108,6 +110,16 @@ bool IsUnchangedJob(const pb::ServiceSpec& wanted, const pb::ServiceSpec& stored
          google::protobuf::util::MessageDifferencer::Equivalent(wanted, stored);
 }
 
+// Under Swarm, a forced update resolves a tag again, and Docker's client has no other way to ask
+// for that. A service that writes data keeps its image.
+void RenewImageIfForced(const pb::ServiceSpec& stored, WallTime now, pb::ServiceSpec* spec) {
+  const std::string& image = spec->task().container().image();
+  if (spec->task().force_update() > stored.task().force_update() &&
+      image == stored.task().container().image() && registry::IsMovableTag(image) &&
+      !model::Of(*spec).WritesData())
+    services::AskForRenewal({services::ImageOrigin::kRegistry, now}, spec);
+}
+
 AsyncResponse UpdateService(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const std::uint64_t version, QueryObjectVersion(call.request));
   SWARM_CO_ASSIGN_OR_RETURN(const auto stored, co_await Find<Services>(api.manager, call.object));
@@ -122,6 +134,7 @@ AsyncResponse UpdateService(Api& api, const Call& call) {
   } else {
     SWARM_CO_RETURN_IF_ERROR(
         co_await ReadWantedSpec(api, call.request, *stored, update.mutable_spec()));
+    RenewImageIfForced(stored->spec(), api.clock.Now(), update.mutable_spec());
   }
   std::vector<std::string> update_warnings;
   if (rollback || !IsUnchangedJob(update.spec(), stored->spec())) {

@@ -311,7 +311,7 @@ TEST_F(StackImagesTest, APushReplacesOnlyWhatWasBuiltHere) {
   const std::string own = Publish("app:1", R"({"swarmd.built-as":")" + name + "\"}");
   EXPECT_THAT(Deploy(), Not(HasSubstr("Warning")));
   EXPECT_EQ(StoredImage(), name + "@" + kPushedDigest);
-  file_.services[0].second.build->pull_policy = "always";
+  file_.services[0].second.pull.kind = convert::PullPolicy::kAlways;
   EXPECT_EQ(Deploy(), "");
   EXPECT_EQ(StoredImage(), name + "@" + own);
 }

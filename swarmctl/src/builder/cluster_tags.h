@@ -1,0 +1,54 @@
+// What the tags of a stack stand for in the cluster: which images its services run, which were
+// loaded, and which the nodes' Docker Engines have.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "cli/command.h"
+#include "convert/stack.h"
+#include "swarmd/v1/images.pb.h"
+
+namespace swarm::ctl {
+
+// Each `tag` is a name as TaggedName returns it. Each `service` is a stored service.
+class ClusterTags {
+ public:
+  // Does not fail: without an answer, nothing is known, and status() says why.
+  static ClusterTags Read(Invocation& run, const convert::Stack& stack);
+  explicit ClusterTags(Result<swarmd::v1::ListImagesResponse> answer);
+
+  const Status& status() const { return status_; }
+  const swarmd::v1::ListImagesResponse& listed() const { return listed_; }
+  // Whether services keep their digests. Otherwise each task resolves the tag by itself.
+  bool are_pinned() const { return listed_.pins_tags(); }
+
+  // Returns the digest that the tag was loaded with, or "".
+  std::string LoadedDigest(const std::string& tag) const;
+  // Whether an engine has the tag for an image that was built or loaded there.
+  bool IsOnlyInEngine(const std::string& tag) const;
+  // Returns false if it is certain that no node has the tag.
+  bool MayHave(const std::string& tag) const;
+
+  // Returns false if the service's next task will resolve the tag.
+  bool HasDigest(const pb::ServiceSpec& service) const;
+  bool Runs(const pb::ServiceSpec& service, const std::string& digest) const;
+  // Whether its image came from a registry, which may have a newer one.
+  bool RunsPulledImage(const pb::ServiceSpec& service) const;
+  // Whether a user has loaded, built or pulled another image under the service's tag.
+  bool WasReplaced(const pb::ServiceSpec& service) const;
+  // Whether the service has data, be it only in a VOLUME of its image.
+  bool HasData(const pb::ServiceSpec& service) const;
+
+ private:
+  const swarmd::v1::StackImageFacts::Service& FactsOf(const pb::ServiceSpec& service) const;
+  // Returns the images that have the tag in engines, by the IDs of their nodes.
+  std::map<std::string, const swarmd::v1::EngineReport::Tag*> InEngines(
+      const std::string& tag) const;
+
+  Status status_;
+  swarmd::v1::ListImagesResponse listed_;
+  std::map<std::string, std::string> loaded_;  // digests by tag
+};
+
+}  // namespace swarm::ctl
