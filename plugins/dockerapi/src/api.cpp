@@ -11,6 +11,7 @@
 #include "rights/pool_policy.h"
 #include "rights/records.h"
 #include "rights/route_rules.h"
+#include "tasks/compose_names.h"
 #include "tasks/exec.h"
 #include "tasks/hostnames.h"
 #include "tasks/task_container.h"
@@ -75,7 +76,11 @@ AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> engi
 }
 
 AsyncResponse RunRoute(Api& api, const std::shared_ptr<Exchange>& exchange) {
-  const std::optional<Request> by_id = WithIdsForHostnames(api, exchange->request());
+  std::optional<Request> by_id = WithIdsForHostnames(api, exchange->request());
+  if (!by_id) {
+    const auto named = co_await FindContainerByComposeName(api, exchange->request());
+    if (named) by_id = WithIdInPath(exchange->request(), *named);
+  }
   const Request& sent = by_id ? *by_id : exchange->request();
   std::string object;
   const Route* route = FindRoute(api, sent, &object);
@@ -177,9 +182,10 @@ Async<http::Route> RouteByHead(const Api& shared, const Request& head) {
   if (!api.engines.any() || (task_route != nullptr && of_exec && api.execs.Has(object))) {
     co_return ToHandler(stream_body);
   }
-  const std::optional<TaskContainer> heir = FindContainerByHostnameInPath(api, head);
+  std::optional<TaskContainer> heir = FindContainerByHostnameInPath(api, head);
+  if (!heir) heir = co_await FindContainerByComposeName(api, head);
   if (heir && ShownTasks(api).Contains(*heir->task)) co_return ToHandler(stream_body);
-  const auto by_id = heir ? WithIdsForHostnames(api, head) : std::nullopt;
+  const auto by_id = heir ? std::optional(WithIdInPath(head, *heir)) : std::nullopt;
   const Request& asked = by_id ? *by_id : head;
   RouteTarget target = co_await api.engines.TargetFor(asked);
   if (by_id) {

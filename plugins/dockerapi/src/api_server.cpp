@@ -52,8 +52,8 @@ Result<std::unique_ptr<ApiServer>> ApiServer::Create(Options options) {
   out->api_ = api_of(*out->engines_, *out->attachments_);
   out->api_->images = out->without_engines_->images = options.images;
   out->api_->without_engines = out->without_engines_.get();
-  out->api_->own = {options.own, false};
-  if (options.admits_viewers) out->without_engines_->own = {options.own, true};
+  out->api_->own = {options.own, false, options.images};
+  if (options.admits_viewers) out->without_engines_->own = {options.own, true, options.images};
   out->api_->aside = [&runtime, &loop = out->blocking_loop_]() -> Loop& {
     if (!loop) loop = runtime.NewLoop("docker-aside", LoopKind::kBlocking);
     return *loop;

@@ -48,6 +48,11 @@ void ClientImages::Remove(std::string image, bool force,
   node_.store().Remove(std::move(image), force, std::move(done));
 }
 
+std::shared_ptr<const images::ImageConfig> ClientImages::ConfigOfTask(
+    const std::string& task_id) const noexcept {
+  return node_.store().ConfigOfTask(task_id);
+}
+
 Result<std::vector<std::string>> ClientImages::BlobsOf(std::string_view image) const noexcept {
   return node_.store().BlobsOf(image);
 }

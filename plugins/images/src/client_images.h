@@ -26,6 +26,8 @@ class ClientImages final : public Provides<images::LocalImages> {
   std::vector<images::ImageInfo> List() const noexcept override;
   void Remove(std::string image, bool force,
               Function<void(Result<images::Removed>)> done) noexcept override;
+  std::shared_ptr<const images::ImageConfig> ConfigOfTask(
+      const std::string& task_id) const noexcept override;
   Result<std::vector<std::string>> BlobsOf(std::string_view image) const noexcept override;
   Result<std::string> ReadBlob(std::string_view digest,
                                std::uint64_t offset) const noexcept override;

@@ -309,6 +309,10 @@ Result<Configuration> ParseConfiguration(std::string_view text) {
   container.stop_signal = read.Text(config, "StopSignal");
   for (const auto& volume : read.Object(config, "Volumes").items())
     container.volumes.push_back(volume.key());
+  // Ports only describe the image, so a malformed list must not keep it from running.
+  if (const auto ports = config.find("ExposedPorts"); ports != config.end() && ports->is_object()) {
+    for (const auto& port : ports->items()) container.exposed_ports.push_back(port.key());
+  }
   const Json& labels = read.Object(config, "Labels");
   for (const auto& label : labels.items()) {
     const Json& value = label.value();

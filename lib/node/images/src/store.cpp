@@ -149,6 +149,12 @@ class DiskStore final : public Store {
   }
 
   std::vector<std::string> Leases() const noexcept override { return parts_.catalog.Leases(); }
+  std::shared_ptr<const ImageConfig> ConfigOfTask(
+      const std::string& task_id) const noexcept override {
+    const ImagePtr image = parts_.catalog.LeasedBy(task_id);
+    if (!image) return nullptr;
+    return {image, &image->configuration.container};
+  }
   std::vector<ImageInfo> List() const noexcept override { return parts_.catalog.List(); }
 
   Result<ImageInfo> Find(std::string_view image) const noexcept override {

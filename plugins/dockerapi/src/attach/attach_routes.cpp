@@ -6,10 +6,13 @@
 #include <utility>
 
 #include "attach/attachments.h"
+#include "attachment/start_gate.h"
 #include "base/json.h"
 #include "conditions/volume_notes.h"
 #include "engines/engine_api.h"
 #include "engines/finder.h"
+#include "images/images.h"
+#include "tasks/container_view.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -34,22 +37,56 @@ Request RemovalRequest(const std::string& container) {
   return request;
 }
 
+const Json& LabelsOfContainer(const Json& container) {
+  return container.contains("Config") ? FieldAt(container, "Config", "Labels")
+                                      : FieldAt(container, "Labels");
+}
+
 // Adds the overlay networks to an inspected or listed container. Returns whether it has changed.
 bool ShowContainerOverlays(const NodeTasks& tasks, Json* container) {
-  const Json& labels = container->contains("Config") ? FieldAt(*container, "Config", "Labels")
-                                                     : FieldAt(*container, "Labels");
-  const std::string task = TextIn(labels, kTaskIdLabel);
+  const std::string task = TextIn(LabelsOfContainer(*container), kTaskIdLabel);
   return ShowOverlays(
       task.empty() ? tasks.OfContainer(TextIn(*container, "Id")) : tasks.OfTask(task), container);
+}
+
+// The engine knows no ports of a task that the node has connected.
+void ShowPortsOfTask(const Api& api, Json* container) {
+  const Json& labels = LabelsOfContainer(*container);
+  const std::string task_id = TextIn(labels, kTaskIdLabel);
+  std::optional<TaskContainer> task = task_id.empty() ? std::nullopt : FindOwnTask(api, task_id);
+  if (!task) return;
+  images::ImageConfig image;
+  if (std::string ports = TextIn(labels, attachment::kImagePortsLabel); !ports.empty())
+    image.exposed_ports.push_back(std::move(ports));
+  const bool is_inspected = container->contains("Config");
+  for (const auto& port : FieldAt(*container, "Config", "ExposedPorts").items())
+    image.exposed_ports.push_back(port.key());
+  task->image = std::make_shared<const images::ImageConfig>(std::move(image));
+  // The agent may not have seen yet that the container runs, and a proxy asks only once.
+  pb::Task running = *task->task;
+  running.mutable_status()->set_state(pb::RUNNING);
+  task->task = std::make_shared<const pb::Task>(std::move(running));
+  if (is_inspected && FieldAt(*container, "State", "Running") == true) {
+    (*container)["NetworkSettings"]["Ports"] = base::ParseJson(InspectedPorts(*task));
+  } else if (TextIn(*container, "State") == "running") {
+    (*container)["Ports"] = base::ParseJson(ListedPorts(*task));
+  }
+}
+
+// Returns whether the container has changed.
+bool ShowAsConnected(const Api& api, Json* container) {
+  if (!ShowContainerOverlays(api.attachments.tasks(), container)) return false;
+  ShowPortsOfTask(api, container);
+  return true;
 }
 
 AsyncResponse ShowContainers(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(Response response, co_await ForwardToEngine(api, call.request));
   if (response.status != 200) co_return response;
   Json shown = base::ParseJson(response.body);
-  bool changed = shown.is_object() && ShowContainerOverlays(api.attachments.tasks(), &shown);
+  bool changed = shown.is_object() && ShowAsConnected(api, &shown);
   if (shown.is_array()) {
-    for (Json& one : shown) changed |= ShowContainerOverlays(api.attachments.tasks(), &one);
+    for (Json& one : shown) changed |= ShowAsConnected(api, &one);
   }
   if (changed) response.body = base::WriteJson(shown);
   co_return response;

@@ -263,6 +263,8 @@ bool ShowOverlays(const TaskAddresses& addresses, Json* container) {
   if (networks.erase("none") > 0)
     MutableField((*container)["HostConfig"], "NetworkMode") = "default";
   for (const TaskAddress& place : addresses) {
+    // A task has no interface on the ingress network.
+    if (place.network().spec().ingress()) continue;
     const bool of_task = !networks.contains(place.network_name());
     Json& endpoint = networks[place.network_name()];
     ShowAddress(place.network().id(), &place, endpoint);

@@ -23,7 +23,8 @@ bool AsksForContainers(const Filters& filters) {
 // Returns the event's line, or "" if the client is not to see the event.
 std::string ContainerEventLine(const Api& api, const Filters& filters, own_tasks::Event event) {
   if (!ShownTasks(api).Contains(event.task)) return "";
-  const TaskContainer container{std::make_shared<const pb::Task>(std::move(event.task)), nullptr};
+  const TaskContainer container =
+      api.own.WithImage({std::make_shared<const pb::Task>(std::move(event.task)), nullptr});
   const std::string_view action = event.action;
   const WallTime when = event.time;
   const std::string& image = container.spec().image();

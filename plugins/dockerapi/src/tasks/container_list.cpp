@@ -270,7 +270,8 @@ class ContainerListing {
     SWARM_ASSIGN_OR_RETURN(const auto tasks, part.As<pb::ListTasksResponse>());
     std::vector<TaskContainer> containers;
     for (const pb::Task& task : tasks->tasks()) {
-      containers.push_back({ObjectPtr<Tasks>(tasks, &task), nodes_[task.node_id()]});
+      containers.push_back(
+          api_.own.WithImage({ObjectPtr<Tasks>(tasks, &task), nodes_[task.node_id()]}));
     }
     return AddRows(containers, filter);
   }

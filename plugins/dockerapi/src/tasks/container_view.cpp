@@ -9,7 +9,9 @@
 #include "base/strings.h"
 #include "conditions/task_notes.h"
 #include "conditions/task_status.h"
+#include "images/images.h"
 #include "json_message.h"
+#include "model/compose_view.h"
 #include "swarm/objects.h"
 #include "swarm/shapes.h"
 #include "swarm/times.h"
@@ -83,6 +85,8 @@ std::string NetworkModeOf(const pb::Task& task) {
 void WriteNetworks(const pb::Task& task, ObjectWriter& out) {
   ObjectWriter all(out.Key("Networks"));
   for (const pb::NetworkAttachment& attachment : task.networks()) {
+    // A task has no interface on the ingress network.
+    if (attachment.network().spec().ingress()) continue;
     ObjectWriter one(all.Key(Networks::NameOf(attachment.network())));
     one.Text("NetworkID", attachment.network().id());
     WriteTextList("Aliases", attachment.aliases(), one);
@@ -140,6 +144,22 @@ void WriteState(const TaskContainer& container, ObjectWriter& out) {
   health.Key("Log") += "[]";
 }
 
+model::ExposedPorts ExposedPortsOf(const TaskContainer& container) {
+  model::ExposedPorts out = model::ExposedPortsOf(*container.task);
+  if (container.image) {
+    const std::string of_image = base::Join(container.image->exposed_ports, ",");
+    out.merge(model::ParseExposedPorts(of_image).value_or(model::ExposedPorts()));
+  }
+  return out;
+}
+
+pb::PortConfig UnpublishedPort(const model::ExposedPort& exposed) {
+  pb::PortConfig out;
+  out.set_target_port(exposed.first);
+  out.set_protocol(exposed.second);
+  return out;
+}
+
 void WriteConfig(const TaskContainer& container, ObjectWriter& out) {
   const pb::ContainerSpec& spec = container.spec();
   ObjectWriter config(out.Key("Config"));
@@ -156,6 +176,9 @@ void WriteConfig(const TaskContainer& container, ObjectWriter& out) {
   config.Text("Image", spec.image());
   config.Text("WorkingDir", spec.dir());
   config.Texts("Labels", container.Labels());
+  ObjectWriter exposed(config.Key("ExposedPorts"));
+  for (const model::ExposedPort& port : ExposedPortsOf(container))
+    exposed.Key(PortKey(UnpublishedPort(port))) += "{}";
 }
 
 void WriteHostConfig(const TaskContainer& container, ObjectWriter& out) {
@@ -169,41 +192,15 @@ void WriteHostConfig(const TaskContainer& container, ObjectWriter& out) {
   WriteTextList("CapDrop", container.spec().capability_drop(), host);
 }
 
-void WritePortBindings(const TaskContainer& container, ObjectWriter& out) {
-  std::map<std::string, std::vector<std::uint32_t>> published;
-  for (const pb::PortConfig& port : PortsOf(container)) {
-    auto& numbers = published[PortKey(port)];
-    if (port.published_port() != 0) numbers.push_back(port.published_port());
-  }
-  ObjectWriter ports(out.Key("Ports"));
-  for (const auto& [key, numbers] : published) {
-    if (numbers.empty()) {
-      ports.Key(key) += "null";
-      continue;
-    }
-    ArrayWriter bindings(ports.Key(key));
-    for (const std::uint32_t number : numbers) {
-      ObjectWriter binding(bindings.Next());
-      binding.Text("HostIp", NodeIpOf(container));
-      binding.Text("HostPort", std::to_string(number));
-    }
-  }
-}
-
 }  // namespace
 
 std::vector<pb::PortConfig> PortsOf(const TaskContainer& container) {
   if (container.state() != ContainerState::kRunning) return {};
   const auto& on_node = container.task->status().port_status().ports();
   std::vector<pb::PortConfig> out(on_node.begin(), on_node.end());
-  for (pb::PortConfig port : container.task->endpoint().ports()) {
-    const auto same = [&port](const pb::PortConfig& other) {
-      return PortKey(other) == PortKey(port);
-    };
-    if (std::ranges::any_of(out, same)) continue;
-    port.clear_published_port();
-    out.push_back(std::move(port));
-  }
+  model::ExposedPorts rest = ExposedPortsOf(container);
+  for (const pb::PortConfig& port : on_node) rest.erase({port.target_port(), port.protocol()});
+  for (const model::ExposedPort& port : rest) out.push_back(UnpublishedPort(port));
   return out;
 }
 
@@ -217,17 +214,10 @@ std::string QuotedTime(const google::protobuf::Timestamp& time) {
   return set ? out : R"("0001-01-01T00:00:00Z")";
 }
 
-void AppendListedContainer(const TaskContainer& container, WallTime now, std::string& json) {
-  const pb::Task& task = *container.task;
-  ObjectWriter out(json);
-  out.Text("Id", container.id());
-  text::AppendString("/" + container.Name(), ArrayWriter(out.Key("Names")).Next());
-  out.Text("Image", container.spec().image());
-  out.Text("ImageID", "");
-  out.Text("Command", base::Join(CommandLineOf(container.spec()), " "));
-  out.Key("Created") += std::to_string(task.meta().created_at().seconds());
+std::string ListedPorts(const TaskContainer& container) {
+  std::string json;
   {
-    ArrayWriter ports(out.Key("Ports"));
+    ArrayWriter ports(json);
     for (const pb::PortConfig& port : PortsOf(container)) {
       ObjectWriter one(ports.Next());
       one.Number("PrivatePort", port.target_port());
@@ -237,6 +227,44 @@ void AppendListedContainer(const TaskContainer& container, WallTime now, std::st
       one.Number("PublicPort", port.published_port());
     }
   }
+  return json;
+}
+
+std::string InspectedPorts(const TaskContainer& container) {
+  std::map<std::string, std::vector<std::uint32_t>> published;
+  for (const pb::PortConfig& port : PortsOf(container)) {
+    auto& numbers = published[PortKey(port)];
+    if (port.published_port() != 0) numbers.push_back(port.published_port());
+  }
+  std::string json;
+  {
+    ObjectWriter ports(json);
+    for (const auto& [key, numbers] : published) {
+      if (numbers.empty()) {
+        ports.Key(key) += "null";
+        continue;
+      }
+      ArrayWriter bindings(ports.Key(key));
+      for (const std::uint32_t number : numbers) {
+        ObjectWriter binding(bindings.Next());
+        binding.Text("HostIp", NodeIpOf(container));
+        binding.Text("HostPort", std::to_string(number));
+      }
+    }
+  }
+  return json;
+}
+
+void AppendListedContainer(const TaskContainer& container, WallTime now, std::string& json) {
+  const pb::Task& task = *container.task;
+  ObjectWriter out(json);
+  out.Text("Id", container.id());
+  text::AppendString("/" + container.Name(), ArrayWriter(out.Key("Names")).Next());
+  out.Text("Image", container.spec().image());
+  out.Text("ImageID", "");
+  out.Text("Command", base::Join(CommandLineOf(container.spec()), " "));
+  out.Key("Created") += std::to_string(task.meta().created_at().seconds());
+  out.Key("Ports") += ListedPorts(container);
   out.Texts("Labels", container.Labels());
   out.Text("State", container.StateWord());
   out.Text("Status", StatusText(container, now));
@@ -270,7 +298,7 @@ std::string InspectedContainer(const TaskContainer& container) {
     WriteConfig(container, out);
     {
       ObjectWriter settings(out.Key("NetworkSettings"));
-      WritePortBindings(container, settings);
+      settings.Key("Ports") += InspectedPorts(container);
       WriteNetworks(task, settings);
     }
     ObjectWriter node(out.Key("Node"));

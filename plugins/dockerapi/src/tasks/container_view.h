@@ -13,9 +13,12 @@ void AppendListedContainer(const TaskContainer& container, WallTime now, std::st
 // Returns the answer to GET /containers/{}/json.
 std::string InspectedContainer(const TaskContainer& container);
 
-// Returns the container's ingress and host-mode ports. Only host-mode ports have a published port
+// Returns the container's published and exposed ports. Only host-mode ports have a published port
 // here, because the routing mesh does not lead to one particular container.
 std::vector<pb::PortConfig> PortsOf(const TaskContainer& container);
+// These return the JSON of those ports, as a list of containers and an inspection have them.
+std::string ListedPorts(const TaskContainer& container);
+std::string InspectedPorts(const TaskContainer& container);
 // Returns "tcp", "udp" or "sctp".
 std::string ProtocolOf(const pb::PortConfig& port);
 

@@ -58,13 +58,15 @@ std::optional<TaskContainer> FindContainerByHostnameInPath(const Api& api, const
   return FindByHostname(api, SplitPath(request, "/containers/").object);
 }
 
+Request WithIdInPath(Request request, const TaskContainer& container) {
+  request.path = "/containers/" + container.id() + SplitPath(request, "/containers/").action;
+  return request;
+}
+
 std::optional<Request> WithIdsForHostnames(const Api& api, const Request& request) {
   const std::string& path = request.path;
-  if (const std::optional<TaskContainer> heir = FindContainerByHostnameInPath(api, request)) {
-    Request by_id = request;
-    by_id.path = "/containers/" + heir->id() + SplitPath(request, "/containers/").action;
-    return by_id;
-  }
+  if (const std::optional<TaskContainer> heir = FindContainerByHostnameInPath(api, request))
+    return WithIdInPath(request, *heir);
   const bool creates = path == "/containers/create";
   if (!creates && !path.ends_with("/connect") && !path.ends_with("/disconnect"))
     return std::nullopt;

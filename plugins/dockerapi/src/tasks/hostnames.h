@@ -11,6 +11,8 @@ namespace swarm::dockerapi {
 
 // Returns the heir of the container that the request's path names.
 std::optional<TaskContainer> FindContainerByHostnameInPath(const Api& api, const Request& request);
+// Returns the request with the container's ID in its path.
+Request WithIdInPath(Request request, const TaskContainer& container);
 // Returns the request with heirs' IDs in place of hostnames in its path or body, or nothing if the
 // request names no such hostname.
 std::optional<Request> WithIdsForHostnames(const Api& api, const Request& request);

@@ -4,9 +4,15 @@
 
 #include "access/redaction.h"
 #include "access/task_error.h"
+#include "images/local_images.h"
 #include "tasks/task_container.h"
 
 namespace swarm::dockerapi {
+
+TaskContainer OwnContainers::WithImage(TaskContainer container) const {
+  if (images != nullptr) container.image = images->ConfigOfTask(container.task->id());
+  return container;
+}
 
 std::vector<TaskContainer> OwnContainers::Containers(std::string_view id_prefix) const {
   std::vector<TaskContainer> out;
@@ -19,7 +25,7 @@ std::vector<TaskContainer> OwnContainers::Containers(std::string_view id_prefix)
       access::HideValues(task.mutable_spec());
       task.clear_log_driver();
     }
-    out.push_back({std::make_shared<const pb::Task>(std::move(task)), self, true});
+    out.push_back(WithImage({std::make_shared<const pb::Task>(std::move(task)), self, true}));
   }
   return out;
 }

@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "engines/engines.h"
+#include "images/images.h"
+#include "model/compose_view.h"
 #include "model/lifecycle.h"
 #include "swarm/objects.h"
 #include "swarmd/v1/task_lists.calls.h"
@@ -98,6 +100,8 @@ std::string TaskContainer::Name() const {
 std::map<std::string, std::string> TaskContainer::Labels() const {
   std::map<std::string, std::string> labels(spec().labels().begin(), spec().labels().end());
   for (const auto& [key, value] : task->annotations().labels()) labels[key] = value;
+  model::AddComposeLabels(*task, &labels);
+  if (image) labels.insert(image->labels.begin(), image->labels.end());
   labels["com.docker.swarm.task"] = "";
   labels["com.docker.swarm.task.id"] = task->id();
   labels["com.docker.swarm.task.name"] = Name();

@@ -11,6 +11,10 @@
 
 #include "api.h"
 
+namespace swarm::images {
+struct ImageConfig;
+}
+
 namespace swarm::dockerapi {
 
 struct TaskContainer {
@@ -19,13 +23,15 @@ struct TaskContainer {
   std::shared_ptr<const pb::Task> task;
   std::shared_ptr<const pb::Node> node;  // null if the node was removed or not looked up
   bool own = false;                      // whether this node's agent answers for the task
+  std::shared_ptr<const images::ImageConfig> image = nullptr;  // null unless this node knows it
 
   // Returns the container's ID. With the `oci` and `process` executors, it is the task's ID.
   const std::string& id() const { return task->status().container().container_id(); }
   const pb::ContainerSpec& spec() const { return task->spec().container(); }
   // Returns "web.1.TASK", as Docker names the container of a task.
   std::string Name() const;
-  // Returns the specification's labels, plus com.docker.swarm.*.
+  // Returns the labels of the image and the specification, plus com.docker.swarm.* and, in a stack,
+  // com.docker.compose.*.
   std::map<std::string, std::string> Labels() const;
   // Returns the state. A task that was running when its node went down is dead.
   State state() const;

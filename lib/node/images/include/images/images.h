@@ -25,6 +25,7 @@ struct ImageConfig {
   std::string stop_signal;
   std::map<std::string, std::string> labels;
   std::optional<::docker::swarmkit::v1::HealthConfig> healthcheck;
+  std::vector<std::string> exposed_ports = {};  // such as "80/tcp"
 };
 
 struct UnpackedImage {

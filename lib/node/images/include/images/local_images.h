@@ -25,6 +25,9 @@ class LocalImages {
   virtual std::vector<ImageInfo> List() const noexcept = 0;
   virtual void Remove(std::string image, bool force,
                       Function<void(Result<Removed>)> done) noexcept = 0;
+  // Works like Store::ConfigOfTask.
+  virtual std::shared_ptr<const ImageConfig> ConfigOfTask(
+      const std::string& task_id) const noexcept = 0;
   // [blocking] These work like Store::BlobsOf and Store::ReadBlob.
   virtual Result<std::vector<std::string>> BlobsOf(std::string_view image) const noexcept = 0;
   virtual Result<std::string> ReadBlob(std::string_view digest,

@@ -167,6 +167,11 @@ class Store : public Images {
   virtual void Prefetch(ImageRequest request, Function<void(Status)> done) noexcept = 0;
   // Returns the ids of the tasks that hold a lease. The caller must release tasks that are gone.
   virtual std::vector<std::string> Leases() const noexcept = 0;
+  // Returns the defaults of the image on which the task holds a lease, or null.
+  virtual std::shared_ptr<const ImageConfig> ConfigOfTask(
+      const std::string& /*task_id*/) const noexcept {
+    return nullptr;
+  }
 
   // Returns the images, sorted by name.
   virtual std::vector<ImageInfo> List() const noexcept = 0;
