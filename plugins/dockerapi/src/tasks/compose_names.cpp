@@ -48,7 +48,8 @@ Async<std::optional<TaskContainer>> FindContainerByComposeName(Api& api, const R
   std::optional<TaskContainer> found = FindOwnByComposeName(api, path.object);
   if (!found || !api.engines.any()) co_return found;
   const auto on_engine = co_await Locate(api.engines, EngineObject::kContainer, path.object);
-  if (on_engine.ok()) co_return std::nullopt;
+  // A name such as "db" may also be the beginning of an ID.
+  if (on_engine.ok() && on_engine->name == path.object) co_return std::nullopt;
   co_return found;
 }
 
