@@ -1,5 +1,5 @@
 swarm_add_plugin(executor-docker
-  SOURCES src/allowance.cpp src/connect.cpp src/core.cpp src/create_body.cpp src/describe.cpp
+  SOURCES src/allowance.cpp src/connect.cpp src/container_keys.cpp src/core.cpp src/create_body.cpp src/describe.cpp
           src/docker_controller.cpp src/docker_executor.cpp src/event_stream.cpp src/file_access.cpp
           src/host_config.cpp src/inspect.cpp src/link.cpp src/log_lines.cpp
           src/log_reader.cpp src/mounts.cpp src/name_files.cpp src/names.cpp src/networking.cpp

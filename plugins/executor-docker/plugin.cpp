@@ -53,7 +53,7 @@ constexpr SettingDescriptor kSettings[] = {
      "swarmd."},
     {"allow", SettingType::kStringList, "[]",
      "Privileges that Docker Swarm lacks and that tasks on this node may request by label: "
-     "privileged, device:/dev/ttyUSB*, gpus. Empty: nothing."},
+     "privileged, device:/dev/ttyUSB*, host-namespace:pid, gpus. Empty: nothing."},
     {"remote_secrets", SettingType::kBool, "false",
      "Also copy secrets into containers if payload_dir cannot be used. They are then stored on the "
      "engine's disk."},

@@ -2,13 +2,13 @@ pkg_check_modules(seccomp REQUIRED IMPORTED_TARGET libseccomp)
 swarm_add_plugin(executor-oci
   SOURCES src/container_controller.cpp src/container_setup.cpp src/devices.cpp src/joined_namespaces.cpp src/oci_executor.cpp
           src/runtime_spec.cpp src/seccomp_compiler.cpp src/seccomp_profile.cpp src/seccomp_rules.cpp
-          src/apparmor.cpp src/requirements.cpp
+          src/apparmor.cpp src/requirements.cpp src/cdi.cpp src/container_keys.cpp src/selinux.cpp
   LINK swarm_images_role swarm_model swarm_privileges swarm_supervisor swarm_base swarm_constraint swarm_machine_check
-       PkgConfig::seccomp)
+       PkgConfig::seccomp yaml-cpp::yaml-cpp)
 
 add_executable(swarm-container
   helper/bundle.cpp helper/container_paths.cpp helper/joins.cpp helper/runtime_config.cpp
-  helper/swarm_container.cpp helper/users.cpp helper/volumes.cpp)
+  helper/relabel.cpp helper/swarm_container.cpp helper/users.cpp helper/volumes.cpp)
 target_link_libraries(swarm-container PRIVATE swarm_supervisor_program swarm_pause_record swarm_warnings)
 # Loading the C++ library would cost each container a millisecond and private memory.
 target_link_options(swarm-container PRIVATE -static-libstdc++ -static-libgcc)

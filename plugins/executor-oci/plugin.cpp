@@ -14,6 +14,10 @@ constexpr SettingDescriptor kSettings[] = {
     {"runtime", SettingType::kString, "crun",
      "The OCI runtime: a path, or the name of a program in the usual folders, such as crun or "
      "runc."},
+    {"runtimes", SettingType::kStringList, "[crun, runc, runsc, nvidia=nvidia-container-runtime]",
+     "The runtimes that a service may name, if they are installed: PROGRAM or NAME=PROGRAM."},
+    {"cdi_dirs", SettingType::kStringList, "[/etc/cdi, /var/run/cdi]",
+     "Folders with the files that describe CDI devices and GPUs."},
     {"runtime_dir", SettingType::kString, "/run/swarmd",
      "Folder on a tmpfs in which the runtime keeps its state."},
     {"init", SettingType::kString, "catatonit",
@@ -21,8 +25,8 @@ constexpr SettingDescriptor kSettings[] = {
     {"seccomp_profile", SettingType::kString, "/usr/share/containers/seccomp.json",
      "Seccomp profile, in Docker's format, of containers whose service names none."},
     {"allow", SettingType::kStringList, "[]",
-     "Privileges that Docker Swarm lacks and that tasks may request: privileged, device, or "
-     "device:PATTERN."},
+     "Privileges that Docker Swarm lacks and that tasks may request: privileged, "
+     "device:PATTERN, host-namespace:TYPE or gpus."},
     supervisor::kHostnameSetting,
     supervisor::kStateDirSetting,
     {"helper", SettingType::kString, "\"\"",

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/encoding.h"
+#include "container_keys.h"
 #include "describe.h"
 #include "names.h"
 #include "swarm/task.h"
@@ -259,6 +260,7 @@ Async<Result<pb::NodeDescription>> Core::AskDescription() {
                      {{"error", parsed.status().message()}});
   }
   pb::NodeDescription out = DescriptionOf(*info_body, plugins_body);
+  DescribeOffers(*info_body, client().version().value_or(engine::ApiVersion()), &out);
   if (!parts_.options.hostname.empty()) out.set_hostname(parts_.options.hostname);
   Reserved others;
   if (parts_.options.others_reserve) others = co_await AskOthers();

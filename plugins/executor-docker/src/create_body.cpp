@@ -7,6 +7,7 @@
 #include "attachment/start_gate.h"
 #include "base/strings.h"
 #include "conditions/task_notes.h"
+#include "container_keys.h"
 #include "model/service.h"
 #include "names.h"
 #include "networking.h"
@@ -177,6 +178,7 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   }
   AddInheritedHostname(task, context, &body);
   SWARM_RETURN_IF_ERROR(AddMounts(spec, context, &body["HostConfig"]));
+  SWARM_RETURN_IF_ERROR(AddContainerKeys(task, context.api, &body));
   return body;
 }
 

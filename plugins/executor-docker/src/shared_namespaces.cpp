@@ -92,7 +92,8 @@ Async<Status> Core::AddSharedNamespaces(const pb::Task& task, const CreateContex
     if (access((from + "/hosts").c_str(), F_OK) != 0) from.clear();
   }
   if (from.empty() && !HasOwnNameFiles(task)) co_return Status();
-  if (!network) (*body)["Hostname"] = supervisor::HostnameOf(task);
+  if (!network && !(*body)["HostConfig"].contains("UTSMode"))
+    (*body)["Hostname"] = supervisor::HostnameOf(task);
   const auto rights = co_await AskFileAccess();
   if (!rights.ok()) co_return rights.status();
   if (const auto made = parts_.machine.payloads->Put(task, {}, *rights); !made.ok())

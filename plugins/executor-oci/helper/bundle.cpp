@@ -13,6 +13,7 @@
 #include <tuple>
 #include <vector>
 
+#include "relabel.h"
 #include "supervisor/mount_calls.h"
 #include "volumes.h"
 
@@ -26,7 +27,8 @@ using supervisor::WithErrno;
 
 // Mount options are limited to one page and treat commas and colons specially, so the layers are
 // named through short symlinks.
-std::string MountLayers(const std::vector<std::string>& layers, const std::string& folder) {
+std::string MountLayers(const std::vector<std::string>& layers, const std::string& folder,
+                        const std::string& context) {
   const std::string writable = folder + "/layer";
   if (!MakeFolders(writable + "/upper", 0755) || !MakeFolders(writable + "/work", 0700) ||
       symlink(writable.c_str(), "layer") != 0) {
@@ -41,7 +43,8 @@ std::string MountLayers(const std::vector<std::string>& layers, const std::strin
     lower += (lower.empty() ? "" : ":") + name;
   }
   if (lower.empty()) lower = "empty";
-  const std::string options = "lowerdir=" + lower + ",upperdir=layer/upper,workdir=layer/work";
+  const std::string options =
+      "lowerdir=" + lower + ",upperdir=layer/upper,workdir=layer/work" + context;
   // No container survives a reboot, so its layer need not reach the disk. Without `volatile` (Linux
   // 5.10), each container's exit would sync the whole file system.
   for (const char* more : {",index=off,volatile", ",index=off"}) {
@@ -94,14 +97,17 @@ std::string MountBundle(const supervisor::Plan& plan, const std::string& folder)
   HideUnifiedHierarchy();
   RemoveWritableLayer(folder);
   const std::string bundle = folder + "/bundle";
+  const std::string& label = plan.container.mount_label;
+  const std::string context = label.empty() ? "" : ",context=\"" + label + "\"";
   // Do not set MS_NOEXEC: mounts of single files inherit these flags, and a config may be a script.
   if (!MakeFolders(bundle, 0700) ||
-      mount("tmpfs", bundle.c_str(), "tmpfs", MS_NOSUID, "mode=0711") != 0 ||
+      mount("tmpfs", bundle.c_str(), "tmpfs", MS_NOSUID, ("mode=0711" + context).c_str()) != 0 ||
       chdir(bundle.c_str()) != 0 || mkdir("rootfs", 0755) != 0 || mkdir("empty", 0755) != 0 ||
       mknod("null", S_IFCHR | 0644, makedev(1, 3)) != 0) {
     return WithErrno("cannot make the bundle " + bundle);
   }
-  if (std::string why = MountLayers(plan.container.layers, folder); !why.empty()) return why;
+  if (std::string why = MountLayers(plan.container.layers, folder, context); !why.empty())
+    return why;
   ReplaceLinksAtMountPoints();
   // Programs look for this file to detect a container. mknod does not follow a symlink.
   (void)mknod("rootfs/.dockerenv", S_IFREG | 0755, 0);
@@ -109,6 +115,8 @@ std::string MountBundle(const supervisor::Plan& plan, const std::string& folder)
     const PlanMount::Kind kind = place.mount->kind;
     if (kind == PlanMount::Kind::kTmpfs) continue;
     std::string why = kind == PlanMount::Kind::kVolume ? PrepareVolume(plan, folder, &place) : "";
+    if (why.empty() && !place.mount->label.empty())
+      why = Relabel(place.mount->source, place.mount->label);
     if (why.empty()) why = MakeTarget(place);
     if (why.empty()) why = Attach(place);
     if (!why.empty()) return "mount at " + place.mount->target + ": " + why;

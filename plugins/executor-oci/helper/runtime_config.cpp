@@ -38,11 +38,12 @@ std::string JsonList(const std::vector<std::string>& texts) {
   return "[" + out + "]";
 }
 
-std::string JsonUser(const ImageUser& user) {
+std::string JsonUser(const ImageUser& user, std::int64_t umask) {
   std::string list;
   for (const unsigned one : user.groups) list += (list.empty() ? "" : ",") + std::to_string(one);
   return R"({"uid":)" + std::to_string(user.uid) + R"(,"gid":)" + std::to_string(user.gid) +
-         R"(,"additionalGids":[)" + list + "]}";
+         R"(,"additionalGids":[)" + list + "]" +
+         (umask < 0 ? "" : R"(,"umask":)" + std::to_string(umask)) + "}";
 }
 
 // Returns the rest of the first entry that begins with `prefix`, or "".
@@ -136,7 +137,7 @@ std::string RuntimeConfig::Process(const supervisor::AccessRequest& command,
   }
   const std::string& common =
       command.privileged ? plan_.container.privileged_process : plan_.container.process;
-  std::string out = WithMember(common, "user", JsonUser(user));
+  std::string out = WithMember(common, "user", JsonUser(user, plan_.container.umask));
   out = WithMember(out, "args", JsonList(arguments));
   out = WithMember(out, "env", JsonList(environment));
   out = WithMember(out, "cwd", JsonText(command.directory));

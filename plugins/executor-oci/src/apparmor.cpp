@@ -62,10 +62,14 @@ std::string RunParser(const std::string& parser) {
 
 }  // namespace
 
+bool AppArmor::IsEnabled() {
+  return supervisor::ReadWhole("/sys/module/apparmor/parameters/enabled").starts_with('Y');
+}
+
 void AppArmor::Start(std::string parser, Logger logger) {
   parser_ = std::move(parser);
   logger_ = std::move(logger);
-  if (supervisor::ReadWhole("/sys/module/apparmor/parameters/enabled").starts_with('Y')) Load();
+  if (IsEnabled()) Load();
 }
 
 void AppArmor::Load() {

@@ -12,6 +12,8 @@ namespace swarm::executor_oci {
 
 class AppArmor {
  public:
+  // [blocking] Whether the machine has AppArmor.
+  static bool IsEnabled();
   // [blocking] Loads the profile if the machine has AppArmor, and warns if that fails. `parser` is
   // the path of apparmor_parser, or empty.
   void Start(std::string parser, Logger logger);

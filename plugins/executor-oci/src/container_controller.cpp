@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "conditions/namespace_note.h"
+#include "container_keys.h"
 #include "container_setup.h"
 #include "joined_namespaces.h"
 #include "runtime_spec.h"
@@ -137,6 +138,7 @@ Status ContainerController::Plan() {
   SWARM_ASSIGN_OR_RETURN(setup.plan.container,
                          DescribeContainer(task, setup.plan, core().rules(), *host_));
   setup.plan.container.layers = image_->layers;
+  SWARM_RETURN_IF_ERROR(PlanContainerKeys(task, *host_, &setup.plan));
   PlanJoinedNamespaces(task, core().rules(), &setup.plan);
   SWARM_RETURN_IF_ERROR(WriteTaskFiles(task, setup.plan));
   Take(std::move(setup));

@@ -24,6 +24,8 @@ struct ContainerHost {
   Status usable;
   std::string runtime;  // the path of the OCI runtime, such as crun
   std::string runtime_root;
+  std::map<std::string, std::string> runtimes;  // the paths of those that a service may name
+  std::vector<std::string> cdi_folders;
   Result<std::string> init = std::string();  // the path of the init program, such as catatonit
   std::string seccomp_profile;               // the default profile, as JSON
   privileges::Allowance allowance;

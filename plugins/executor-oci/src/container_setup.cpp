@@ -120,12 +120,6 @@ Status CheckContainerTask(const pb::Task& task, const supervisor::NodeRules& rul
     return {Code::kInvalidArgument,
             "the working directory \"" + spec.dir() + "\" is invalid: it must be an absolute path"};
   }
-  SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labelled, privileges::ReadLabels(task));
-  if (labelled.gpus) {
-    return {Code::kUnimplemented,
-            "executor-oci cannot give a container NVIDIA's GPUs; run the service with the executor "
-            "docker, or ask for the devices of other GPUs with the label swarm.devices"};
-  }
   SWARM_RETURN_IF_ERROR(host.allowance.Check(task));
   const auto& seccomp = spec.privileges().seccomp();
   if (seccomp.mode() == pb::Privileges::SeccompOpts::CUSTOM) {

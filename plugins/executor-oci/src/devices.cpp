@@ -54,4 +54,26 @@ Result<std::vector<DeviceNode>> FindDevices(const privileges::Labelled& labelled
   return out;
 }
 
+void AddDeviceNodes(const std::vector<DeviceNode>& devices, bool privileged,
+                    nlohmann::json* section) {
+  using nlohmann::json;
+  for (const DeviceNode& device : devices) {
+    json rule = {{"type", device.block ? "b" : "c"},
+                 {"major", device.major_number},
+                 {"minor", device.minor_number}};
+    json node = rule;
+    node.update({{"path", device.path},
+                 {"fileMode", device.mode},
+                 {"uid", device.user},
+                 {"gid", device.group}});
+    json& nodes = *section->emplace("devices", json::array()).first;
+    std::erase_if(nodes.get_ref<json::array_t&>(),
+                  [&device](const json& known) { return known["path"] == device.path; });
+    nodes.push_back(std::move(node));
+    if (privileged || device.access.empty()) continue;
+    rule.update({{"allow", true}, {"access", device.access}});
+    (*section)["resources"]["devices"].push_back(std::move(rule));
+  }
+}
+
 }  // namespace swarm::executor_oci

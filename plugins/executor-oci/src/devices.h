@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
@@ -24,5 +25,10 @@ struct DeviceNode {
 // [blocking] Returns the devices that the labels name; a folder stands for all devices in it. A
 // privileged container gets all of /dev. Fails with NotFound for a path without a device.
 Result<std::vector<DeviceNode>> FindDevices(const privileges::Labelled& labelled);
+
+// Adds the devices, and the rules that allow them, to the section `linux` of a runtime's
+// configuration. They replace earlier devices at the same paths.
+void AddDeviceNodes(const std::vector<DeviceNode>& devices, bool privileged,
+                    nlohmann::json* section);
 
 }  // namespace swarm::executor_oci

@@ -1,5 +1,7 @@
 #include "oci_executor.h"
 
+#include <fmt/core.h>
+
 #include <utility>
 
 #include "conditions/node_report.h"
@@ -33,6 +35,8 @@ Result<std::unique_ptr<OciExecutor>> OciExecutor::Create(InstanceContext& contex
                          privileges::Allowance::Parse(settings.GetStringList("allow")));
   options.common.rules.docker_socket = privileges::DockerSocketForTasks(context);
   options.runtime = settings.GetString("runtime");
+  options.runtimes = settings.GetStringList("runtimes");
+  options.cdi_dirs = settings.GetStringList("cdi_dirs");
   options.runtime_dir = settings.GetString("runtime_dir");
   options.init = settings.GetString("init");
   options.seccomp_profile = settings.GetString("seccomp_profile");
@@ -47,6 +51,7 @@ OciExecutor::OciExecutor(Runtime& runtime, const Logger& logger, images::Images&
       host_(std::make_shared<ContainerHost>()) {
   host_->images = &images;
   host_->allowance = options_.allowance;
+  host_->cdi_folders = options_.cdi_dirs;
   host_->runtime_root =
       options_.runtime_dir + "/oci" + supervisor::SuffixOf(options_.common.rules.state_dir);
   core()->AddTaskFolders(host_->runtime_root);
@@ -80,6 +85,11 @@ void OciExecutor::Stop(Function<void()> done) noexcept {
 Status OciExecutor::Preflight() {
   const supervisor::NodeRules& rules = core()->rules();
   host_->init = FindInstalled(options_.init, "init");
+  for (const std::string& entry : options_.runtimes) {
+    const std::size_t equals = entry.find('=');
+    if (const auto path = FindInstalled(entry.substr(equals + 1), "runtimes"); path.ok())
+      host_->runtimes[entry.substr(0, equals)] = *path;
+  }
   SWARM_RETURN_IF_ERROR(CheckRights());
   SWARM_ASSIGN_OR_RETURN(host_->runtime, FindInstalled(options_.runtime, "runtime"));
   // Only a cgroup can keep a container away from the machine's devices.
@@ -106,6 +116,11 @@ void OciExecutor::AddToDescription(pb::NodeDescription* description) const {
     plugin->set_name(name);
   }
   host_->allowance.Describe(description);
+  std::string offers = fmt::format("{},{},{}", privileges::kOffersAnnotations,
+                                   privileges::kOffersCdi, privileges::kOffersUmask);
+  for (const auto& [name, path] : host_->runtimes)
+    offers += fmt::format(",{}{}", privileges::kOffersRuntime, name);
+  conditions::Set(conditions::NodeFact::kOwnOffers, offers, description);
   if (host_->usable.ok()) return;
   conditions::Set(conditions::NodeFact::kOwnOutage, host_->usable.message(), description);
 }

@@ -15,6 +15,8 @@ namespace swarm::executor_oci {
 struct OciOptions {
   supervisor::ProcessOptions common;
   std::string runtime = "crun";
+  std::vector<std::string> runtimes;
+  std::vector<std::string> cdi_dirs;
   std::string runtime_dir = "/run/swarmd";
   std::string init = "catatonit";
   std::string seccomp_profile = kDistributionsSeccompProfile;

@@ -125,27 +125,6 @@ json Process(const Plan& plan, const Words& capabilities) {
   return out;
 }
 
-// Adds only the device rules. The supervisor has already set the other cgroup limits.
-void AddDeviceRules(const std::vector<DeviceNode>& devices, bool privileged, json* section) {
-  json rules = json::array({{{"allow", privileged}, {"access", "rwm"}}});
-  for (const DeviceNode& device : devices) {
-    const json number = {{"type", device.block ? "b" : "c"},
-                         {"major", device.major_number},
-                         {"minor", device.minor_number}};
-    json node = number;
-    node.update({{"path", device.path},
-                 {"fileMode", device.mode},
-                 {"uid", device.user},
-                 {"gid", device.group}});
-    (*section)["devices"].push_back(std::move(node));
-    if (privileged) continue;
-    json rule = number;
-    rule.update({{"allow", true}, {"access", device.access}});
-    rules.push_back(std::move(rule));
-  }
-  (*section)["resources"]["devices"] = std::move(rules);
-}
-
 json LinuxSection(const pb::Task& task, const Plan& plan, bool privileged) {
   json out;
   for (const char* type : {"mount", "pid", "ipc", "uts", "cgroup"})
@@ -232,7 +211,9 @@ Result<supervisor::PlanContainer> DescribeContainer(const pb::Task& task, const 
   json section = LinuxSection(task, plan, privileged);
   section["cgroupsPath"] = "/" + rules.cgroup_parent + "/" + task.id() + rules.group_suffix;
   SWARM_ASSIGN_OR_RETURN(const std::vector<DeviceNode> devices, FindDevices(labelled));
-  AddDeviceRules(devices, privileged, &section);
+  // The supervisor sets the limits of memory, CPU time and processes itself.
+  section["resources"]["devices"].push_back({{"allow", privileged}, {"access", "rwm"}});
+  AddDeviceNodes(devices, privileged, &section);
   SWARM_ASSIGN_OR_RETURN(const SeccompFilter seccomp,
                          Seccomp(task, capabilities, privileged, host));
   if (!seccomp.json.empty()) section["seccomp"] = base::ParseJson(seccomp.json);

@@ -139,20 +139,11 @@ Finding TryDrivers(const ServiceOnNode& candidate) {
   return out;
 }
 
-Finding TryOciPrivileges(const ServiceOnNode& candidate) {
-  const auto asked = privileges::ReadLabels(candidate.spec);
-  if (!candidate.UsesOci() || !asked.ok()) return {};
-  if (asked->gpus) return UnsupportedByOci("gpus", "NVIDIA's GPUs");
-  if (supervisor::HasSelinuxLabel(candidate.container())) {
-    return UnsupportedByOci("security_opt", "SELinux labels");
-  }
-  return {};
-}
-
 Finding TryPermissions(const ServiceOnNode& candidate) {
   const auto asked = privileges::ReadLabels(candidate.spec);
   if (!asked.ok() || candidate.executor.LackOn(candidate.node) != Lack::kPermission) return {};
-  const char* key = asked->devices.empty() ? "gpus" : "devices";
+  const auto& shared = asked->keys.host_namespaces;
+  const std::string key = !shared.empty() ? *shared.begin() : asked->gpus ? "gpus" : "devices";
   return Lacking(asked->privileged ? "privileged" : key,
                  candidate.executor.Advice(Lack::kPermission));
 }
@@ -219,8 +210,18 @@ Finding TryOciOutput(const ServiceOnNode& candidate) {
   // Leave out the tag: it is a template that only the node can expand.
   task.mutable_log_driver()->mutable_options()->erase("tag");
   const Status valid = supervisor::SetUpLogDriver(task, {}, &unused);
-  if (valid.code() != Code::kInvalidArgument) return {};
-  return Obstacle{"logging", valid.message()};
+  if (valid.code() == Code::kInvalidArgument) return Obstacle{"logging", valid.message()};
+  // These concern only how an engine buffers logs and writes its own files.
+  constexpr std::string_view kHarmless[] = {
+      "cache-compress", "cache-disabled", "compress",        "env", "env-regex",
+      "labels",         "labels-regex",   "max-buffer-size", "mode"};
+  for (std::string_view note : unused.notes) {
+    if (!note.starts_with(supervisor::kIgnoredLogOption)) continue;
+    note.remove_prefix(supervisor::kIgnoredLogOption.size());
+    if (!std::ranges::contains(kHarmless, note.substr(0, note.find(';'))))
+      return UnsupportedByOci("logging", "the log option " + std::string(note));
+  }
+  return {};
 }
 
 // Maps the number and protocol of each port in mode host to its addresses. Leaves out ports that
@@ -276,9 +277,9 @@ std::vector<PortClash> FindPortClashes(const std::vector<const pb::ServiceSpec*>
 
 std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
                                      const services::ClusterFacts& cluster) {
-  constexpr std::array kSteps = {TryConstraints, TryPlatform,      TryExecutor,    TryReservations,
-                                 TryDrivers,     TryOciPrivileges, TryPermissions, TryOciMounts,
-                                 TryOciProcess,  TryOciNamespaces, TryOciOutput};
+  constexpr std::array kSteps = {TryConstraints,   TryPlatform,    TryExecutor,  TryReservations,
+                                 TryDrivers,       TryPermissions, TryOciMounts, TryOciProcess,
+                                 TryOciNamespaces, TryOciOutput};
   const constraint::ExecutorNeed executor(spec.task(), &spec.annotations());
   Finding nearest;
   std::size_t furthest = 0;

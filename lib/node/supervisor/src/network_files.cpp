@@ -1,10 +1,13 @@
 #include "supervisor/network_files.h"
 
+#include <sys/utsname.h>
+
 #include <algorithm>
 #include <sstream>
 #include <string_view>
 
 #include "conditions/task_notes.h"
+#include "model/service.h"
 #include "slots/hostname.h"
 
 namespace swarm::supervisor {
@@ -51,6 +54,9 @@ std::string Line(const std::string& key, const Words& words) {
 std::string HostnameOf(const pb::Task& task) {
   const std::string& wanted = task.spec().container().hostname();
   if (!wanted.empty()) return wanted;
+  utsname machine{};
+  if (model::Of(task).MembersOf(option::kContainerKey)["uts"] == "host" && uname(&machine) == 0)
+    return machine.nodename;
   const std::string inherited =
       conditions::NoteOf(task.annotations(), conditions::SlotNote::kHostname);
   return inherited.empty() ? task.id().substr(0, slots::kDefaultHostnameLength) : inherited;
@@ -76,7 +82,8 @@ std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addr
       out += host_address + host.substr(kHostGateway.size()) + "\n";
     }
   }
-  const std::string name = HostnameOf(task);
+  const std::string domain = model::Of(task).MembersOf(option::kContainerKey)["domainname"];
+  const std::string name = HostnameOf(task) + (domain.empty() ? "" : "." + domain);
   // Add the short hostname too, so that a program can resolve it.
   const std::string first = name.substr(0, name.find('.'));
   for (const std::string& address : addresses) {

@@ -127,7 +127,7 @@ template <class Archive, IsA<PlanMount> T>
 void Fields(Archive& a, T& m) {
   All(a, m.kind, m.source, m.target, m.read_only, m.recursive, m.read_only_recursive,
       m.create_source, m.propagation, m.propagation_recursive, m.executable, m.options, m.subpath,
-      m.copy_image, m.type, m.device, m.default_mode);
+      m.copy_image, m.type, m.device, m.default_mode, m.label);
 }
 template <class Archive, IsA<PlanFile> T>
 void Fields(Archive& a, T& f) {
@@ -152,7 +152,7 @@ void Fields(Archive& a, T& j) {
 template <class Archive, IsA<PlanContainer> T>
 void Fields(Archive& a, T& c) {
   All(a, c.id, c.runtime, c.runtime_root, c.layers, c.config, c.process, c.privileged_process,
-      c.mounts, c.init, c.terminal, c.joins);
+      c.mounts, c.init, c.terminal, c.joins, c.umask, c.mount_label);
 }
 template <class Archive, IsA<Plan> T>
 void Fields(Archive& a, T& p) {

@@ -51,13 +51,14 @@ std::vector<std::string> Environment(const pb::Task& task, const std::string& ho
   return out;
 }
 
-// Refuses Windows-only fields, and SELinux contexts, which only a Docker Engine can assign.
-Status CheckPlatform(const pb::ContainerSpec& container) {
+// Refuses Windows-only fields, and SELinux contexts for a task that is not a container.
+Status CheckPlatform(const pb::ContainerSpec& container, const NodeRules& rules) {
   if (container.isolation() == pb::ContainerSpec::ISOLATION_HYPERV) {
     return Unsupported("isolation hyperv");
   }
   if (container.privileges().has_credential_spec()) return Unsupported("a credential spec");
-  if (HasSelinuxLabel(container)) return Unsupported("an SELinux context of its own");
+  if (!rules.containers && HasSelinuxLabel(container))
+    return Unsupported("an SELinux context of its own");
   return Status::Ok();
 }
 
@@ -99,7 +100,7 @@ bool HasSelinuxLabel(const pb::ContainerSpec& container) {
 
 Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   const pb::ContainerSpec& container = task.spec().container();
-  SWARM_RETURN_IF_ERROR(CheckPlatform(container));
+  SWARM_RETURN_IF_ERROR(CheckPlatform(container, rules));
   Plan& plan = out->plan;
   plan.command.assign(container.command().begin(), container.command().end());
   plan.command.insert(plan.command.end(), container.args().begin(), container.args().end());

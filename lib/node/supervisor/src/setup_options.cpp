@@ -88,7 +88,7 @@ Status SetUpOutput(const pb::Driver& driver, Plan* plan) {
                 "log option max-file=" + value + " is not a number above 0"};
       }
     } else {
-      plan->notes.push_back("not applied: the log option " + key);
+      plan->notes.push_back(std::string(kIgnoredLogOption) + key);
     }
   }
   return Status::Ok();

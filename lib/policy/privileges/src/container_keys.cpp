@@ -209,8 +209,8 @@ std::string HowToOffer(std::string_view offer) {
         offer.substr(kOffersRuntime.size()));
   }
   if (offer == kOffersCdi) return "With the executor docker, CDI must be on in the Docker Engine";
-  return fmt::format("With the executor docker, {} needs a Docker Engine with API {}", offer,
-                     offer == kOffersUmask ? "1.56" : "1.43");
+  if (offer == kOffersUmask) return "Only the executor oci can set a umask";
+  return "With the executor docker, annotations need Docker Engine 24 or later";
 }
 
 std::string WhyInvalidContainerKey(std::string_view member, const std::string& value) {

@@ -44,6 +44,7 @@ struct PlanMount {
   // `source`.
   std::string type;
   std::string device;
+  std::string label;  // the SELinux label that the source's files get; may be empty
 };
 
 // A secret or a config.
@@ -101,6 +102,8 @@ struct PlanContainer {
   std::vector<std::string> init;     // arguments that precede the task's command
   bool terminal = false;
   std::vector<PlanJoin> joins;
+  std::int64_t umask = -1;  // if negative, the runtime's default
+  std::string mount_label;  // the SELinux label of the container's own files; may be empty
 };
 
 struct Plan {

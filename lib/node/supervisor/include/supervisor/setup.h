@@ -85,7 +85,6 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out);
 
 // Returns the task's own variables and those of its generic resources, as NAME=value.
 std::vector<std::string> VariablesOf(const pb::Task& task);
-// Whether it asks for an SELinux label, which only a Docker Engine can assign.
 bool HasSelinuxLabel(const pb::ContainerSpec& container);
 // Parses a text such as "SIGTERM", "TERM" or "15".
 Result<int> ParseSignal(std::string_view text);
@@ -107,6 +106,8 @@ Status SetUpMounts(const pb::Task& task, const NodeRules& rules, TaskSetup* setu
 Status SetUpVolumeDriver(const NodeVolume& volume, PlanMount* out);
 Status SetUpFiles(const pb::ContainerSpec& container, const NodeRules& rules, TaskSetup* out);
 Status CheckSysctls(const pb::ContainerSpec& container, bool host_network);
+// The start of a plan's note, which the name of the option follows.
+inline constexpr std::string_view kIgnoredLogOption = "not applied: the log option ";
 Status SetUpOutput(const pb::Driver& driver, Plan* plan);
 
 }  // namespace swarm::supervisor
