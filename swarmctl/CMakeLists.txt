@@ -8,7 +8,7 @@ file(CONFIGURE OUTPUT remote_script.inc CONTENT "R\"sh(@script@@plugins_script@)
 add_library(swarm_ctl OBJECT src/run.cpp ${sources})
 target_include_directories(swarm_ctl PUBLIC src)
 target_include_directories(swarm_ctl SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(swarm_ctl PUBLIC swarm_client swarm_cfssl swarm_changes swarm_base swarm_pki
+target_link_libraries(swarm_ctl PUBLIC swarm_client swarm_cfssl swarm_changes swarm_copied_files swarm_base swarm_pki
   swarm_access_roles swarm_model swarm_network_report swarm_rollout swarm_spec swarm_task_counts swarm_task_output swarm_template swarm_validation swarm_volume_verdicts
   PRIVATE swarm_admission_servers swarm_backup_file swarm_conditions swarm_core_internal swarm_domains swarm_fields swarm_plugin_list swarm_privileges swarm_registry swarm_supervisor swarm_wal
           PkgConfig::absl_strings swarm_tar yaml-cpp::yaml-cpp swarm_warnings)

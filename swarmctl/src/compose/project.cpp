@@ -36,6 +36,19 @@ Result<bool> IsTurnedOn(const variables::Lookup& lookup, const std::string& vari
   return Status(Code::kInvalidArgument, variable + " must be true or false, not \"" + text + "\"");
 }
 
+std::map<std::string, std::string> WrittenSourcesOf(const Node& services) {
+  std::map<std::string, std::string> out;
+  for (const Entry& service : services.entries) {
+    const Node* mounts = service.value.Find("volumes");
+    if (mounts == nullptr) continue;
+    for (const Node& mount : mounts->items) {
+      if (ScalarOf(mount, "type") == "bind" && ScalarOf(mount, "read_only") != "true")
+        out.emplace(ScalarOf(mount, "source"), service.key);
+    }
+  }
+  return out;
+}
+
 class ProjectReader {
  public:
   explicit ProjectReader(const Sources& sources) : sources_(sources), files_(sources, &context_) {}
@@ -77,6 +90,7 @@ class ProjectReader {
     if (Node* name = project.root.Find("name")) name->scalar = project.name;
     if (Node* services = project.root.Find("services")) {
       SWARM_RETURN_IF_ERROR(NoteOrigins(*services, paths, &project.origins));
+      project.written_sources = WrittenSourcesOf(*services);
       project.service = KeyOfNamedService(*services, project.name);
       SWARM_RETURN_IF_ERROR(
           ApplyProfiles(services, ActiveProfiles(services->Find(project.service)), &context_));

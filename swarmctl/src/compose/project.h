@@ -87,6 +87,8 @@ struct Project {
   // Looks a variable up in the environment, then in .env.
   variables::Lookup lookup;
   WrittenBinds binds;
+  // The key of a service that mounts it writable, by source. Inactive profiles count too.
+  std::map<std::string, std::string> written_sources;
   Origins origins;
   // All files that were read.
   std::vector<std::string> files;

@@ -147,6 +147,7 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   Stack& stack = all.stack;
   stack.name = project.name;
   stack.folder = project.folder;
+  stack.written_sources = project.written_sources;
   stack.origins = project.origins;
   stack.warnings = project.warnings;
   DeclareObjects(all);

@@ -148,6 +148,7 @@ struct Stack {
   std::string name;
   std::string folder;  // the project's folder
   compose::Origins origins;
+  std::map<std::string, std::string> written_sources;  // as in compose::Project
   // All these maps are indexed by the key in the file. As with Docker's client, `networks` has only
   // the networks that services use.
   std::map<std::string, StackNetwork> networks;

@@ -23,9 +23,11 @@
 #include "stacks/addresses.h"
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
+#include "stacks/copy_calls.h"
 #include "stacks/data_plan.h"
 #include "stacks/deleted_services.h"
 #include "stacks/lifecycle_defaults.h"
+#include "stacks/live_mounts.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
 #include "stacks/project_label.h"
@@ -167,7 +169,7 @@ class Deployment {
       return facts_.data_rules.WithContext("--together cannot move stack " + Escaped(stack_.name));
 
     // Complete the services of the files with mounts, labels and images.
-    AdaptMounts();
+    SWARM_RETURN_IF_ERROR(AdaptMounts());
     SWARM_RETURN_IF_ERROR(AddLabels());
     const ClusterTags tags = ClusterTags::Read(run_, stack_);
     SWARM_RETURN_IF_ERROR(FindComposeProject(tags.listed().of_stack()));
@@ -183,6 +185,7 @@ class Deployment {
 
     // Only the following steps change anything.
     SWARM_RETURN_IF_ERROR(images.Build());
+    SWARM_RETURN_IF_ERROR(LoadCopies(run_, mounts_));
     if (!builds.empty()) SWARM_RETURN_IF_ERROR(PlanAgain());
     for (const std::string& line : rollout::BystanderLines(plan_))
       run_.err += "Note: " + Escaped(line) + "\n";
@@ -197,9 +200,11 @@ class Deployment {
   }
 
  private:
-  void AdaptMounts() {
+  Status AdaptMounts() {
     mounts_ = PlaceMounts(facts_, &stack_);
     for (const std::string& warning : mounts_.warnings) run_.Warn(warning);
+    CheckDeliveries(run_, facts_, &mounts_);
+    return RemountReplacedSources(run_, facts_, &stack_, &mounts_);
   }
 
   Status AddLabels() {

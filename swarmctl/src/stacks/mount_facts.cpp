@@ -5,7 +5,9 @@
 #include <tuple>
 #include <utility>
 
+#include "conditions/node_report.h"
 #include "constraint/constraint.h"
+#include "image/calls.h"
 #include "manager/adapter.h"
 #include "model/service.h"
 #include "stacks/cluster_state.h"
@@ -70,6 +72,20 @@ void DropLocationsOnRemovedNodes(MountFacts* facts) {
   }
 }
 
+Status ReadCopies(Invocation& run, MountFacts* facts) {
+  const auto listed = ListImages(run);
+  if (IsLacking(listed.status())) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(listed.status());
+  // A node answers for itself alone if the leader shares no images.
+  if (!listed->pins_tags()) return Status::Ok();
+  auto& copies = facts->copies.emplace();
+  for (const swarmd::v1::Image& image : listed->images()) {
+    if (!image.files_digest().empty() && !image.nodes().empty())
+      copies[image.digest()] = image.files_digest();
+  }
+  return Status::Ok();
+}
+
 Status ReadEarlierLocations(Invocation& run, const convert::Stack& stack, MountFacts* facts) {
   bool any_path = false;
   for (const auto& [key, service] : stack.services) {
@@ -83,6 +99,12 @@ Status ReadEarlierLocations(Invocation& run, const convert::Stack& stack, MountF
     }
   }
   if (!any_path) return Status::Ok();
+  // Only nodes of this release can mount copies.
+  const auto reports_features = [](const auto& node) {
+    return !conditions::ValueOf(node.second.description(), conditions::NodeFact::kFeatures).empty();
+  };
+  if (std::ranges::any_of(facts->nodes, reports_features))
+    SWARM_RETURN_IF_ERROR(ReadCopies(run, facts));
   const auto listed = ListLocalVolumes(run.client, swarmd::v1::ListLocalVolumesRequest());
   if (IsLacking(listed.status())) {
     run.Warn(

@@ -24,6 +24,9 @@ struct MountFacts {
   std::vector<swarmd::v1::LocalVolume> volumes;
   // The IDs of the nodes on which each service's slots ran last, by service name.
   std::map<std::string, std::set<std::string>> last_nodes;
+  // The digests of the content of the copies that nodes have, by the digests of their images. It is
+  // absent if the cluster shares no images.
+  std::optional<std::map<std::string, std::string>> copies;
 
   bool has_data_rules() const { return data_rules.ok(); }
   std::string Hostname(const std::string& node_id) const;

@@ -19,8 +19,10 @@ namespace {
 using LocationKind = MountLocation::Kind;
 
 // The label's value is one of these words, or NODE_ID:SOURCE.
-constexpr std::array<std::pair<LocationKind, std::string_view>, 4> kLocationWords = {
-    {{LocationKind::kShipped, "shipped"},
+constexpr std::array<std::pair<LocationKind, std::string_view>, 6> kLocationWords = {
+    {{LocationKind::kCopied, "copied"},
+     {LocationKind::kCopiedVolume, "copied-volume"},
+     {LocationKind::kShipped, "shipped"},
      {LocationKind::kShippedWritable, "shipped-writable"},
      {LocationKind::kEmpty, "empty"},
      {LocationKind::kVolume, "volume"}}};
@@ -111,6 +113,10 @@ std::string NameForPath(const std::string& stack, const std::string& path) {
                       services::NameOfVersion("", path).substr(1, 8));
 }
 
+std::string NameOfVolume(const std::string& stack, const std::string& path, LocationKind kind) {
+  return NameForPath(stack, kind == LocationKind::kCopiedVolume ? path + "/." : path);
+}
+
 std::optional<model::Mount> UnlabelledBind(const MountFacts& facts, const pb::ServiceSpec& spec,
                                            const convert::Bind& bind) {
   const auto service = facts.services.find(spec.annotations().name());
@@ -159,11 +165,12 @@ std::multimap<std::string, MountLocation> EarlierLocations(const convert::Stack&
     }
   }
   // The project's paths, by the name that a volume for the path would have.
-  std::map<std::string, std::string> paths;
+  std::map<std::string, std::pair<std::string, LocationKind>> paths;
   for (const auto& [key, service] : stack.services) {
     for (const convert::Bind& bind : service.binds) {
       if (bind.path.empty()) continue;
-      paths[NameForPath(stack.name, bind.path)] = bind.path;
+      for (const auto kind : {LocationKind::kVolume, LocationKind::kCopiedVolume})
+        paths[NameOfVolume(stack.name, bind.path, kind)] = {bind.path, kind};
       // If the stored mount has no known node, it may never have worked, so leftover volumes and
       // folders take precedence.
       const MountLocation stored = StoredLocation(facts, service.spec, bind);
@@ -174,7 +181,7 @@ std::multimap<std::string, MountLocation> EarlierLocations(const convert::Stack&
   for (const swarmd::v1::LocalVolume& copy : facts.volumes) {
     if (copy.state() == swarmd::v1::LocalVolume::SET_ASIDE) continue;
     const std::string& name = copy.volume().name();
-    if (paths.contains(name)) AddLocation(paths.at(name), {LocationKind::kVolume}, &left);
+    if (paths.contains(name)) AddLocation(paths.at(name).first, {paths.at(name).second}, &left);
     if (copy.volume().kind() == swarmd::v1::NodeVolume::FOLDER && copy.stack() == stack.name) {
       AddLocation(PathOfFolder(copy, stack, facts), {LocationKind::kBind, copy.node_id(), name},
                   &left);

@@ -1,6 +1,6 @@
 // The location of a project's path in the cluster. Each service that mounts the path records the
 // location in a label. Later deployments follow the label, from whatever machine and folder they
-// run. A "shipped" path is copied to the nodes as secrets; see shipping.h.
+// run.
 #pragma once
 
 #include <map>
@@ -16,10 +16,12 @@ namespace swarm::ctl {
 struct MountLocation {
   enum class Kind : unsigned char {
     kNone,
-    kShipped,
-    kShippedWritable,  // a file that is copied although the project mounts it writable
+    kCopied,           // a read-only copy in an image; see project_copy.h
+    kShipped,          // a read-only copy in secrets, for nodes without images; see shipping.h
+    kShippedWritable,  // release 0.5.0 shipped it although the project mounts it writable
     kEmpty,            // an empty folder that no service writes
     kVolume,
+    kCopiedVolume,  // a volume that gets the project's files, and their later changes
     kBind,
   };
   Kind kind = Kind::kNone;
@@ -27,7 +29,11 @@ struct MountLocation {
   std::string node_id{};
   std::string source{};
 
-  bool has_data() const { return kind == Kind::kVolume || kind == Kind::kBind; }
+  bool is_copy() const {
+    return kind == Kind::kCopied || kind == Kind::kShipped || kind == Kind::kShippedWritable;
+  }
+  bool is_volume() const { return kind == Kind::kVolume || kind == Kind::kCopiedVolume; }
+  bool has_data() const { return is_volume() || kind == Kind::kBind; }
   bool operator==(const MountLocation&) const = default;
 };
 
@@ -40,6 +46,9 @@ void LabelLocation(const std::string& path, const MountLocation& location, pb::S
 // Returns the name of the volume or secret for a path, such as "shop_data.1a2b3c4d". The result
 // must never change between releases.
 std::string NameForPath(const std::string& stack, const std::string& path);
+// The two kinds of volume have different names, because only the name outlives `stack rm`.
+std::string NameOfVolume(const std::string& stack, const std::string& path,
+                         MountLocation::Kind kind);
 
 // Returns the stored mount for `bind` if it has no location label, because it was deployed with
 // Docker's client or by an earlier swarmctl.

@@ -46,7 +46,7 @@ class ShipmentReader {
       : source_(source), shown_(shown) {}
 
   Result<Shipment> Read(ShipmentSize* stack) && {
-    SWARM_RETURN_IF_ERROR(Add(""));
+    SWARM_RETURN_IF_ERROR(Add("", 0555));
     const ShipmentSize total{stack->entries + size_.entries, stack->bytes + size_.bytes};
     SWARM_RETURN_IF_ERROR(CheckShipmentSize("the stack would copy", total, kMaxShippedPerStack));
     *stack = total;
@@ -67,8 +67,8 @@ class ShipmentReader {
   }
 
   // Adds the file or folder at `path` to the shipment, recursively. The limit on entries ends the
-  // recursion even in a cycle of links.
-  Status Add(const std::string& path) {
+  // recursion even in a cycle of links. `allowed` has the permissions that its folders leave.
+  Status Add(const std::string& path, mode_t allowed) {
     if (!CheckText(path).ok()) return Obstacle(path, "has a name that is not UTF-8");
     std::error_code error;
     const std::string real = std::filesystem::canonical(source_ + path, error).string();
@@ -78,13 +78,12 @@ class ShipmentReader {
     if (!model::IsWithin(real, root_)) return Obstacle(path, "is a link out of the folder");
     struct stat info{};
     if (stat(real.c_str(), &info) != 0) return Unreadable(path, errno);
-    if ((info.st_mode & 0044) == 0 && !shipment_.private_path) shipment_.private_path = path;
-    if (S_ISDIR(info.st_mode)) return AddFolder(path);
-    return S_ISREG(info.st_mode) ? AddFile(path, info)
+    if (S_ISDIR(info.st_mode)) return AddFolder(path, allowed & ((info.st_mode & 0111) * 7));
+    return S_ISREG(info.st_mode) ? AddFile(path, info, allowed)
                                  : Obstacle(path, "is a socket, a pipe or a device");
   }
 
-  Status AddFolder(const std::string& path) {
+  Status AddFolder(const std::string& path, mode_t allowed) {
     std::error_code error;
     auto names = NamesInFolder(source_ + path, kMaxShippedPerMount.entries + 1, error);
     if (error) return Unreadable(path, error.value());
@@ -92,11 +91,12 @@ class ShipmentReader {
     if (names.erase(".git") > 0) shipment_.omits_git = true;
     SWARM_RETURN_IF_ERROR(Count(names.size(), 0));
     if (path.empty() || names.empty()) shipment_.folders.push_back(path);
-    for (const std::string& name : names) SWARM_RETURN_IF_ERROR(Add(absl::StrCat(path, "/", name)));
+    for (const std::string& name : names)
+      SWARM_RETURN_IF_ERROR(Add(absl::StrCat(path, "/", name), allowed));
     return Status::Ok();
   }
 
-  Status AddFile(const std::string& path, const struct stat& info) {
+  Status AddFile(const std::string& path, const struct stat& info, mode_t allowed) {
     const auto bytes = static_cast<std::size_t>(info.st_size);
     if (bytes > kMaxShippedFileBytes) {
       return Obstacle(path, absl::StrCat("has more than ", kMaxShippedFileBytes, " bytes"));
@@ -106,7 +106,8 @@ class ShipmentReader {
     if (!file) return Unreadable(path, errno);
     std::string data = base::ReadAll(file.get(), bytes + 1);
     if (data.size() != bytes) return Obstacle(path, "changed while it was read");
-    shipment_.files.push_back({path, std::move(data), (info.st_mode & 0111) != 0});
+    shipment_.files.push_back(
+        {path, std::move(data), info.st_mode & allowed, info.st_uid, info.st_gid});
     return Status::Ok();
   }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,12 +32,14 @@ struct Shipment {
   struct File {
     std::string path;
     std::string data;
-    bool executable = false;
+    // What a user who is not the owner may do also depends on the folders above.
+    std::uint32_t mode = 0;
+    std::uint32_t user = 0;
+    std::uint32_t group = 0;
   };
   std::vector<File> files;
   std::vector<std::string> folders;  // the source, if it is a folder, and empty folders below it
   bool omits_git = false;
-  std::optional<std::string> private_path;  // the first path that only its owner may read
 };
 
 // Reads the source, and adds its size to `stack`. A link that stays inside the source is read as a

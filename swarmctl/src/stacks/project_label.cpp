@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -15,8 +16,17 @@
 namespace swarm::ctl {
 namespace {
 
-// Returns whether the service has a key that makes it run across the cluster instead of on the
-// project's node. A `pre_start` step follows its service, and a service follows its `volumes_from`.
+// Returns the hostname of the node on which swarmctl runs. Returns "" if swarmctl runs on no node,
+// or if that node accepts no tasks.
+Result<std::string> OwnHostname(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const LocalNode here, FindLocalNode(run));
+  if (here.id.empty()) return std::string();
+  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, here.id));
+  return node.spec().availability() == pb::NodeSpec::ACTIVE ? node.description().hostname() : "";
+}
+
+}  // namespace
+
 bool AsksForCluster(const convert::Stack& stack, const std::string& key) {
   const auto& service =
       std::ranges::find(stack.services, key, [](const auto& one) { return one.first; })->second;
@@ -30,16 +40,33 @@ bool AsksForCluster(const convert::Stack& stack, const std::string& key) {
   });
 }
 
-// Returns the hostname of the node on which swarmctl runs. Returns "" if swarmctl runs on no node,
-// or if that node accepts no tasks.
-Result<std::string> OwnHostname(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(const LocalNode here, FindLocalNode(run));
-  if (here.id.empty()) return std::string();
-  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, here.id));
-  return node.spec().availability() == pb::NodeSpec::ACTIVE ? node.description().hostname() : "";
+bool IsOnProjectsNode(const MountFacts& facts, const convert::Stack& stack) {
+  if (!facts.nodes.contains(facts.here.id)) return false;
+  if (facts.nodes.size() == 1) return true;
+  if (!facts.has_data_rules()) return false;
+  // The order is that of the leader's rules: the data, swarm.machine, and the first deployment.
+  std::set<std::string> data;
+  std::optional<std::string_view> machine;
+  for (const auto& [key, service] : stack.services) {
+    if (AsksForCluster(stack, key)) continue;
+    if (!machine) machine = model::Of(service.spec).Get(option::kMachine);
+    for (const model::Mount& mount : model::Of(service.spec).Mounts()) data.insert(mount.source());
+  }
+  std::set<std::string> nodes;
+  for (const swarmd::v1::LocalVolume& copy : facts.volumes) {
+    if (copy.state() != swarmd::v1::LocalVolume::SET_ASIDE &&
+        (copy.stack() == stack.name || data.contains(copy.volume().name())))
+      nodes.insert(copy.node_id());
+  }
+  if (!nodes.empty()) return nodes == std::set{facts.here.id};
+  bool is_new = true;
+  for (const auto& [name, service] : facts.services) {
+    if (model::StackOf(service) != stack.name) continue;
+    is_new = false;
+    if (!machine) machine = model::Of(service).Get(option::kProjectNode);
+  }
+  return machine ? *machine == facts.Hostname(facts.here.id) : is_new;
 }
-
-}  // namespace
 
 Status LabelProjectNode(Invocation& run, const MountFacts& facts,
                         const pb::ListServicesResponse& stored, convert::Stack* stack) {

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <set>
 #include <utility>
@@ -10,8 +11,10 @@
 #include "compose/paths.h"
 #include "model/service.h"
 #include "output/words.h"
+#include "stacks/copy_planner.h"
 #include "stacks/mount_locations.h"
 #include "stacks/project_files.h"
+#include "stacks/project_label.h"
 #include "stacks/shipping.h"
 
 namespace swarm::ctl {
@@ -36,8 +39,14 @@ struct ProjectPath {
   std::string source;  // on this machine
   SourceKind kind = SourceKind::kMissing;
   std::vector<PathUse> uses;
+  MountPoints mount_points;
   Shipment shipment;
+  std::string copy;  // the image that has its files
+  bool omits_git = false;
   std::string obstacle;  // why the path cannot be copied
+  // For a copied volume: the path whose volume it is, and the part of that volume to mount.
+  const ProjectPath* holder = nullptr;
+  std::string subpath;
 
   bool is_missing_or_empty() const {
     return kind == SourceKind::kMissing || kind == SourceKind::kEmptyFolder;
@@ -61,12 +70,16 @@ auto Overlapping(const Map& by_source, const std::string& source) {
 class MountPlacer {
  public:
   MountPlacer(const MountFacts& facts, convert::Stack* stack)
-      : facts_(facts), stack_(*stack), earlier_(EarlierLocations(*stack, facts)) {}
+      : facts_(facts),
+        stack_(*stack),
+        earlier_(EarlierLocations(*stack, facts)),
+        on_projects_node_(IsOnProjectsNode(facts, *stack)) {}
 
   MountReport Run() && {
     AdaptAbsoluteBinds(facts_, &stack_, &report_);
     CollectUses();
-    CollectStoredWriters();
+    CollectOtherWriters();
+    for (auto& [source, path] : paths_) FindMountPoints(source, path);
     for (const auto& [path, location] : earlier_) {
       if (location.has_data()) data_.emplace(SourceOf(path), location);
     }
@@ -78,6 +91,9 @@ class MountPlacer {
 
  private:
   using Kind = MountLocation::Kind;
+
+  static constexpr char kNoCopies[] =
+      "no node has this release of swarmd with the plugin images and the executor oci or docker";
 
   // Returns the key under which overlapping paths are found. "~/data" becomes "/~/data", so that
   // the key is the same for every user's home folder.
@@ -104,14 +120,43 @@ class MountPlacer {
         ProjectPath& path = paths_[SourceOf(bind.path)];
         path.path = bind.path;
         path.source = mount.source();
+        path.kind = KindOfSource(path.source);
         path.uses.push_back(use);
       }
     }
   }
 
-  // Records the writable mounts of the stored services that this deployment leaves alone, such as
-  // those of other stacks or of inactive profiles. They keep writing after the deployment.
-  void CollectStoredWriters() {
+  void FindMountPoints(const std::string& key, ProjectPath& path) const {
+    for (const PathUse& use : path.uses) {
+      const std::string folder = model::Mount(*use.mount()).target() + "/";
+      const auto add = [&](const char* base, const std::string& name, bool is_file) {
+        const std::string target = compose::JoinPath(base, name);
+        if (target.starts_with(folder))
+          path.mount_points[target.substr(folder.size())] = is_file ? S_IFREG : S_IFDIR;
+      };
+      for (const model::Mount& mount : model::MountsOf(*use.container())) {
+        add("/", mount.target(),
+            mount.Is(model::Mount::Kind::kFolder) &&
+                KindOfSource(mount.source()) == SourceKind::kFile);
+      }
+      for (const auto& one : use.container()->secrets())
+        add("/run/secrets", one.file().name(), true);
+      for (const auto& one : use.container()->configs()) add("/", one.file().name(), true);
+    }
+    // Another path may become a part of this path's volume.
+    for (const auto* other : Overlapping(paths_, key)) {
+      if (other->first.size() > key.size() && other->second.kind == SourceKind::kMissing)
+        path.mount_points.try_emplace(other->first.substr(key.size() + 1), S_IFDIR);
+    }
+  }
+
+  // Records the writable mounts of the services that this deployment leaves alone: those of
+  // inactive profiles, which may be run later, and the stored services of any stack.
+  void CollectOtherWriters() {
+    for (const auto& [source, key] : stack_.written_sources) {
+      if (source == stack_.folder || !model::IsWithin(stack_.folder, source))
+        writers_.emplace(source, convert::ServiceName(stack_.name, key));
+    }
     std::set<std::string> deployed;
     for (const auto& one : stack_.services) deployed.insert(one.second.spec.annotations().name());
     for (const auto& [name, service] : facts_.services) {
@@ -130,14 +175,14 @@ class MountPlacer {
   static Status Refusal(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
   void Place(ProjectPath& path) {
-    path.kind = KindOfSource(path.source);
     const Result<MountLocation> chosen = ChooseLocation(path);
     if (!chosen.ok()) {
       report_.errors.push_back(
           path.uses.front().Message(absl::StrCat(path.path, " ", chosen.status().message())));
       return;
     }
-    if (chosen->has_data()) data_[SourceOf(path.path)] = *chosen;
+    if (chosen->has_data() && (path.holder == nullptr || path.holder == &path))
+      data_[SourceOf(path.path)] = *chosen;
     WarnOfUnusedFiles(path, *chosen);
     // The services' names, by the description of the location that they get.
     std::map<std::string, std::set<std::string>> users;
@@ -145,8 +190,11 @@ class MountPlacer {
       // Let a service keep its own location: two services that Docker's client deployed may have
       // got folders on different nodes.
       const MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
-      const bool keeps = chosen->has_data() && (own.kind == Kind::kVolume || HasUsedBind(use, own));
-      const MountLocation& location = keeps ? own : *chosen;
+      const bool keeps = chosen->has_data() && HoldsData(path, own) &&
+                         (own.kind == Kind::kVolume || HasUsedBind(use, own)) &&
+                         chosen->kind != Kind::kCopiedVolume;
+      const bool live = !chosen->has_data() && IsLive(path, use);
+      const MountLocation location = keeps ? own : live ? Here(path) : *chosen;
       Apply(path, use, location);
       users[Describe(path, location)].insert(use.spec->annotations().name());
     }
@@ -190,6 +238,30 @@ class MountPlacer {
     return {Kind::kBind, facts_.here.id, path.source};
   }
 
+  // Whether the mount is a bind mount even if no service writes to it. A service that is placed
+  // independently of the project's node gets a copy, so that it is not tied to this machine.
+  bool IsLive(const ProjectPath& path, const PathUse& use) const {
+    return on_projects_node_ && Here(path).kind == Kind::kBind &&
+           MayRunOn(*use.spec, facts_.nodes.at(facts_.here.id)) &&
+           !AsksForCluster(stack_, *use.key) && !model::Of(*use.spec).Value(option::kRebalance);
+  }
+
+  // Whether an earlier location may have files that this machine's must not replace.
+  bool HoldsData(const ProjectPath& path, const MountLocation& location) const {
+    if (!location.has_data()) return false;
+    if (path.is_missing_or_empty() || !Overlapping(writers_, path.source).empty()) return true;
+    if (path.kind == SourceKind::kFile) return false;
+    // The leader lists the folders that tasks have mounted writable.
+    const auto overlaps = [&location](const swarmd::v1::LocalVolume& folder) {
+      const std::string& name = folder.volume().name();
+      return folder.node_id() == location.node_id && name.starts_with('/') &&
+             (model::IsWithin(name, location.source) || model::IsWithin(location.source, name));
+    };
+    return location.is_volume() ||
+           (location != Here(path) && !location.node_id.empty() &&
+            (!facts_.has_data_rules() || std::ranges::any_of(facts_.volumes, overlaps)));
+  }
+
   // Returns why the path cannot be bound on this machine, or "".
   std::string WhyNotHere(const ProjectPath& path) const {
     if (Here(path).kind == Kind::kNone) return "no node is known to have it";
@@ -205,7 +277,7 @@ class MountPlacer {
     MountLocation untied;
     for (const PathUse& use : path.uses) {
       MountLocation own = StoredLocation(facts_, *use.spec, *use.bind);
-      if (own.kind == Kind::kVolume || !own.node_id.empty()) return own;
+      if (own.is_volume() || !own.node_id.empty()) return own;
       if (own.kind == Kind::kBind) untied = std::move(own);
     }
     MountLocation out = untied;
@@ -225,28 +297,25 @@ class MountPlacer {
   }
 
   // Decides whether the path is copied, stays at its earlier location, is bound on this machine, or
-  // becomes a volume or an empty folder. An error's message continues a sentence that begins with
-  // the path.
+  // becomes a volume or an empty folder. If the result holds no data, live mounts do not use it. An
+  // error's message continues a sentence that begins with the path.
   Result<MountLocation> ChooseLocation(ProjectPath& path) {
     SWARM_ASSIGN_OR_RETURN(const MountLocation before, EarlierLocation(path));
-    const std::string why_not_here = WhyNotHere(path);
-    const bool shipped = before.kind == Kind::kShipped || before.kind == Kind::kShippedWritable;
-    if (shipped && path.kind == SourceKind::kMissing) {
-      return Refusal(
-          "was copied by the last deployment, but is missing here; restore it, or remove the "
-          "mount");
-    }
+    if (before.is_copy() && path.kind == SourceKind::kMissing) return MissingHere();
     const auto writers = Overlapping(writers_, path.source);
-    if (!writers.empty()) {
+    const bool written = !writers.empty();
+    if (written)
       path.obstacle = absl::StrCat("service ", writers.front()->second, " may write to it");
+    const bool all_live =
+        std::ranges::all_of(path.uses, [&](const PathUse& use) { return IsLive(path, use); });
+    if (!written && !HoldsData(path, before) && !path.is_missing_or_empty()) {
+      if (all_live) return Here(path);
+      if (const auto copy = CopyReadOnly(path, before)) return *copy;
+      // The earlier location has another version of the files.
+      if (WhyNotHere(path).empty()) return Here(path);
+      if (!before.has_data()) return CannotCopy(path);
     }
-    // This machine's copy of a folder must not replace the data that lies elsewhere.
-    const bool elsewhere =
-        path.kind != SourceKind::kFile &&
-        (before.kind == Kind::kVolume || (!before.node_id.empty() && before != Here(path)));
-    if (writers.empty() && !elsewhere && (shipped || !path.is_missing_or_empty()) && Read(path)) {
-      return MountLocation{Kind::kShipped};
-    }
+    if (before.kind == Kind::kCopiedVolume) return CopyToVolume(path);
     // If the file was missing at an earlier deployment, that deployment took it for a folder and
     // gave it a volume. Do not keep that location.
     const bool mistaken = before.kind == Kind::kVolume && path.kind == SourceKind::kFile;
@@ -257,41 +326,16 @@ class MountPlacer {
     if (path.kind == SourceKind::kMissing && std::ranges::none_of(path.uses, creates)) {
       return Refusal("does not exist, and create_host_path is false; create it");
     }
-    const bool writable_file = path.kind == SourceKind::kFile && !writers.empty();
-    // A writable source may be copied as a last resort. The copy is read-only, so a write fails and
-    // no data is lost silently.
-    const bool writable_folder = path.kind == SourceKind::kFolder && !why_not_here.empty() &&
-                                 writers.size() == 1 && writers.front()->first == path.source;
-    if ((writable_file || writable_folder) &&
-        (!why_not_here.empty() || mistaken || before.kind == Kind::kShippedWritable) &&
-        Read(path)) {
-      Warn(path,
-           "is copied to the cluster read-only; add :ro, or use a named volume if the service "
-           "writes to it");
-      return MountLocation{Kind::kShippedWritable};
-    }
-    if (path.kind == SourceKind::kMissing && writers.empty()) {
+    if (path.kind == SourceKind::kMissing && !written) {
       Warn(path, "does not exist and no service writes it, so it is an empty folder");
     }
-    const bool stays_empty =
-        before.kind == Kind::kEmpty && path.is_missing_or_empty() && writers.empty();
-    if (why_not_here.empty() && !stays_empty) return Here(path);
-    return ChooseWithoutNode(path, !writers.empty(), why_not_here);
-  }
-
-  static Result<MountLocation> ChooseWithoutNode(ProjectPath& path, bool written,
-                                                 const std::string& why_not_here) {
-    if (path.path.contains("{{")) {
-      return Refusal("is a template, and " + why_not_here +
+    const bool is_template = path.path.contains("{{");
+    if (WhyNotHere(path).empty() && (written || all_live || is_template)) return Here(path);
+    if (is_template) {
+      return Refusal("is a template, and " + WhyNotHere(path) +
                      "; use a volume with a templated `name`");
     }
-    if (!path.is_missing_or_empty()) {
-      return Refusal(absl::StrCat(
-          "cannot be copied to the cluster (", path.obstacle, "), and ", why_not_here, "; ",
-          written && path.kind == SourceKind::kFolder ? "add :ro if it is only read, " : "",
-          "put it into the image, use a named volume and fill it with `swarmctl volume import`, "
-          "or deploy on the node that has it"));
-    }
+    if (!path.is_missing_or_empty()) return CopyWritten(path, before);
     if (written) return MountLocation{Kind::kVolume};
     // Use an empty folder. A volume would tie the tasks to one node, and would prevent copying once
     // the folder has files.
@@ -299,32 +343,129 @@ class MountPlacer {
     return MountLocation{Kind::kEmpty};
   }
 
-  // Reads the files into `path.shipment`. On failure, sets `path.obstacle` and returns false.
-  bool Read(ProjectPath& path) {
-    auto shipment = path.path.starts_with('~')
-                        ? Result<Shipment>(Refusal("it is in a home folder, not in the project"))
-                        : ReadShipment(path.source, path.path, &shipped_);
-    if (!shipment.ok()) {
-      path.obstacle = shipment.status().message();
-      return false;
+  static Status MissingHere() {
+    return Refusal(
+        "was copied by the last deployment, but is missing here; restore it, or remove the mount");
+  }
+
+  Status CannotCopy(const ProjectPath& path, const std::string& advice = "") const {
+    const std::string why_not_here = WhyNotHere(path);
+    return Refusal(absl::StrCat(
+        "cannot be copied to the cluster (", path.obstacle, ")",
+        why_not_here.empty() ? "" : ", and ", why_not_here, "; ", advice,
+        "put it into the image, use a named volume and fill it with `swarmctl volume import`, "
+        "or deploy on the node that has it"));
+  }
+
+  CopySupport SupportFor(const ProjectPath& path) const {
+    CopySupport least = CopySupport::kAllNodes;
+    for (const PathUse& use : path.uses)
+      least = std::min(least, SupportOfCopies(facts_, *use.spec));
+    return least;
+  }
+
+  // On failure, sets `path.obstacle`.
+  std::optional<MountLocation> CopyReadOnly(ProjectPath& path, const MountLocation& before) {
+    if (!IsInProject(path)) return std::nullopt;
+    const CopySupport support = SupportFor(path);
+    // Secrets reach every node, so a small mount keeps the service from none.
+    if (support == CopySupport::kNoNode ||
+        (support == CopySupport::kSomeNodes && before.kind != Kind::kCopied)) {
+      auto shipment = ReadShipment(path.source, path.path, &shipped_);
+      if (shipment.ok()) {
+        path.shipment = *std::move(shipment);
+        path.omits_git = path.shipment.omits_git;
+        return MountLocation{Kind::kShipped};
+      }
+      path.obstacle = shipment.status().message() + ", and " + kNoCopies;
     }
-    path.shipment = *std::move(shipment);
-    if (const auto& name = path.shipment.private_path) {
-      report_.warnings.push_back(path.uses.front().Message(
-          absl::StrCat(path.path, *name,
-                       " is private here, but all users in the container can read it; to prevent "
-                       "that, use `secrets` with a `mode`")));
+    if (support == CopySupport::kNoNode || !Pack(path)) return std::nullopt;
+    return MountLocation{Kind::kCopied};
+  }
+
+  // For a path with content that some service may write, or a folder above or below it.
+  Result<MountLocation> CopyWritten(ProjectPath& path, const MountLocation& before) {
+    if (path.kind != SourceKind::kFile || writers_.contains(path.source)) return CopyToVolume(path);
+    // The folder above it is a volume without the project's files.
+    if (const auto copy = CopyReadOnly(path, before)) return *copy;
+    return CannotCopy(path);
+  }
+
+  Result<MountLocation> CopyToVolume(ProjectPath& path) {
+    path.holder = &path;
+    // Data is often missing from a checkout, which is no reason to delete it.
+    if (path.is_missing_or_empty()) return KeepStoredCopy(path);
+    if (SupportFor(path) == CopySupport::kNoNode) {
+      path.obstacle = absl::StrCat("it may be written, and ", kNoCopies);
+      return CannotCopy(path, "add :ro if it is only read, ");
     }
-    return true;
+    const bool is_file = path.kind == SourceKind::kFile;
+    // The name is a part of the mount, so it must not depend on the checkout.
+    if (is_file) path.subpath = std::filesystem::path(path.path).filename().string();
+    const auto content = IsInProject(path) ? Pack(path) : std::nullopt;
+    if (!content) return CannotCopy(path);
+    report_.deliveries.push_back({path.uses.front().Message(""), path.path,
+                                  NameOfVolume(stack_.name, path.path, Kind::kCopiedVolume),
+                                  FilesToDeliver(*content, path.subpath), is_file,
+                                  report_.uploads.contains(path.path)});
+    return MountLocation{Kind::kCopiedVolume};
+  }
+
+  Result<MountLocation> KeepStoredCopy(ProjectPath& path) const {
+    const std::string volume = NameOfVolume(stack_.name, path.path, Kind::kCopiedVolume);
+    bool is_mounted = false;
+    for (const auto& [name, service] : facts_.services) {
+      for (const model::Mount& mount : model::Of(service).Mounts()) {
+        const std::string& subpath = mount.spec().volume_options().subpath();
+        // A mount of the whole volume shows that the others mount parts of a folder.
+        if (mount.source() != volume || (is_mounted && !subpath.empty())) continue;
+        is_mounted = true;
+        path.subpath = subpath;
+        path.copy = model::Of(service).MembersOf(option::kCopy)[mount.target()];
+      }
+    }
+    // Nothing says whether it was a file or a folder.
+    if (!is_mounted && path.kind == SourceKind::kMissing) return MissingHere();
+    return MountLocation{Kind::kCopiedVolume};
+  }
+
+  static bool IsInProject(ProjectPath& path) {
+    if (!path.path.starts_with('~')) return true;
+    path.obstacle = "it is in a home folder, not in the project";
+    return false;
+  }
+
+  // Sets `path.copy`, or else `path.obstacle`.
+  std::optional<CopyContent> Pack(ProjectPath& path) {
+    auto content = ReadCopy(path.source, path.path, path.mount_points);
+    Status status = content.status();
+    if (status.ok()) path.copy = FindCopy(facts_, stack_.name, *content);
+    if (status.ok() && path.copy.empty()) {
+      const auto packed = PackCopy(*content, stack_.name);
+      status = packed.status();
+      if (status.ok()) path.copy = (report_.uploads[path.path] = *packed).reference;
+    }
+    if (!status.ok()) {
+      path.obstacle = status.message();
+      return std::nullopt;
+    }
+    path.omits_git = content->omits_git;
+    return *std::move(content);
   }
 
   // Places a path in the same location as the data of a folder above or below it.
-  Result<MountLocation> FromOverlap(const ProjectPath& path) {
+  Result<MountLocation> FromOverlap(ProjectPath& path) {
     const std::string own = SourceOf(path.path);
     for (const auto* entry : Overlapping(data_, own)) {
       auto [other, location] = *entry;
-      if (location.kind == Kind::kVolume) {
-        if (!paths_.contains(other) || path.kind == SourceKind::kFile) continue;
+      if (location.is_volume()) {
+        if (!paths_.contains(other) || other == own) continue;
+        if (location.kind == Kind::kCopiedVolume && own.size() > other.size()) {
+          const std::string part = own.substr(other.size() + 1);
+          if (IsMountedOver(path, paths_.at(other), part)) break;
+          return ShareVolume(path, paths_.at(other), part);
+        }
+        if (path.kind == SourceKind::kFile) continue;
         SWARM_RETURN_IF_ERROR(CheckSeparable(path, paths_.at(other)));
       } else if (own.size() > other.size()) {
         location.source += own.substr(other.size());
@@ -335,6 +476,30 @@ class MountPlacer {
       }
     }
     return MountLocation();
+  }
+
+  // Whether each service that mounts `folder` hides its `part` under a mount of `path`. Nobody can
+  // then tell that `path` has a volume of its own.
+  static bool IsMountedOver(const ProjectPath& path, const ProjectPath& folder,
+                            const std::string& part) {
+    return std::ranges::all_of(folder.uses, [&](const PathUse& outer) {
+      const std::string target = model::Mount(*outer.mount()).target() + "/" + part;
+      return std::ranges::any_of(path.uses, [&](const PathUse& inner) {
+        return inner.spec == outer.spec && model::Mount(*inner.mount()).target() == target;
+      });
+    });
+  }
+
+  Result<MountLocation> ShareVolume(ProjectPath& path, const ProjectPath& folder,
+                                    const std::string& part) const {
+    if (path.kind != SourceKind::kFile && !SupportsSubpaths(facts_)) {
+      return Refusal("is a part of " + folder.path +
+                     ", which is a volume, and needs Docker Engine 26 for that; mount the same "
+                     "folder in both places, or deploy on a node");
+    }
+    path.holder = &folder;
+    path.subpath = part;
+    return MountLocation{Kind::kCopiedVolume};
   }
 
   // Checks that `path` can have a separate volume although it overlaps the path `volume`. One
@@ -357,13 +522,26 @@ class MountPlacer {
   }
 
   void Apply(const ProjectPath& path, const PathUse& use, const MountLocation& location) {
-    LabelLocation(path.path, location, use.spec);
+    const bool is_copied_volume = location.kind == Kind::kCopiedVolume;
+    const ProjectPath& holder = is_copied_volume ? *path.holder : path;
+    LabelLocation(holder.path, location, use.spec);
     pb::Mount* mount = use.mount();
-    if (location.kind == Kind::kVolume) {
+    const std::string target = model::Mount(*mount).target();
+    if ((is_copied_volume || location.kind == Kind::kCopied) && !holder.copy.empty())
+      option::kCopy.Set(use.container()->mutable_labels(), holder.copy, target);
+    if (location.is_volume()) {
       mount->set_type(pb::Mount::VOLUME);
-      mount->set_source(NameForPath(stack_.name, path.path));
+      mount->set_source(NameOfVolume(stack_.name, holder.path, location.kind));
       mount->clear_bind_options();
       model::SetStack(stack_.name, mount->mutable_volume_options()->mutable_labels());
+      mount->mutable_volume_options()->set_nocopy(is_copied_volume);
+      mount->mutable_volume_options()->set_subpath(is_copied_volume ? path.subpath : "");
+    } else if (location.kind == Kind::kCopied) {
+      // The node puts the copy in its place. To the managers, it is a mount without data.
+      mount->Clear();
+      mount->set_type(pb::Mount::TMPFS);
+      mount->set_target(target);
+      mount->set_readonly(true);
     } else if (location.kind == Kind::kBind) {
       mount->set_source(location.source);
       const bool folder = path.is_missing_or_empty() || path.kind == SourceKind::kFolder;
@@ -404,13 +582,16 @@ class MountPlacer {
           "them elsewhere, use a named volume and fill it with `swarmctl volume copy` or `import`");
     } else if (model::Of(*use.spec).IsGlobal()) {
       warn(location_text +
-           ", so this global service runs only there; add :ro if it is small and only read, or use "
+           ", so this global service runs only there; add :ro if it is only read, or use "
            "a named volume or an absolute path");
     }
   }
 
   std::string Where(const ProjectPath& path, const MountLocation& location) const {
-    if (location.kind == Kind::kVolume) return "the volume " + NameForPath(stack_.name, path.path);
+    if (location.is_volume()) {
+      const ProjectPath& holder = path.holder != nullptr ? *path.holder : path;
+      return "the volume " + NameOfVolume(stack_.name, holder.path, location.kind);
+    }
     return absl::StrCat(location.source, " on ",
                         location.node_id.empty() ? "each task's node"
                                                  : "node " + facts_.Hostname(location.node_id));
@@ -418,13 +599,14 @@ class MountPlacer {
 
   std::string Describe(const ProjectPath& path, const MountLocation& location) const {
     if (location.kind == Kind::kEmpty) return "is an empty folder";
-    if (!location.has_data()) {
-      return absl::StrCat("is copied to the cluster",
-                          path.shipment.omits_git ? ", without .git" : "");
-    }
+    const char* omitted = path.omits_git ? ", without .git" : "";
+    if (!location.has_data()) return absl::StrCat("is copied to the cluster", omitted);
+    if (location.kind == Kind::kCopiedVolume && !path.is_missing_or_empty())
+      return absl::StrCat("is copied to ", Where(path, location), omitted);
     std::string text = "is " + Where(path, location);
     if (!location.node_id.empty()) text += ", so the tasks run there";
-    if (path.is_missing_or_empty()) return text;
+    if (path.is_missing_or_empty() || (location == Here(path) && path.obstacle.empty()))
+      return text;
     if (location == Here(path)) return absl::StrCat(text, " (", path.obstacle, ")");
     const bool untied = location.kind == Kind::kBind && location.node_id.empty();
     return untied ? text : text + "; the copy here is not used";
@@ -462,6 +644,7 @@ class MountPlacer {
   const MountFacts& facts_;
   convert::Stack& stack_;
   const std::multimap<std::string, MountLocation> earlier_;
+  const bool on_projects_node_;
   std::map<std::string, ProjectPath> paths_;  // keyed by SourceOf(path)
   // The volumes and binds that are known so far, keyed by SourceOf(path).
   std::map<std::string, MountLocation> data_;

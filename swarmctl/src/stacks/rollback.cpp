@@ -15,6 +15,7 @@
 #include "stacks/addresses.h"
 #include "stacks/data_plan.h"
 #include "stacks/history.h"
+#include "stacks/live_mounts.h"
 #include "stacks/print.h"
 #include "stacks/release.h"
 #include "stacks/stack_commands.h"
@@ -75,6 +76,7 @@ class StackRollback {
     if (!std::exchange(has_printed_notices_, true)) {
       for (const std::string& warning : plan.warnings) run_.Warn(warning);
       if (!plan.unchecked.empty()) run_.Warn(plan.unchecked);
+      for (std::string& note : FilesThatStay(plan.services)) plan.notes.push_back(std::move(note));
       PrintNotices(run_, plan);
       for (const std::string& line : SparedLines(plan)) run_.out += Escaped(line) + "\n";
     }

@@ -68,10 +68,11 @@ void AddShipment(const Shipment& shipment, const convert::Bind& bind, pb::Contai
     pb::SecretReference* use = container->add_secrets();
     use->set_secret_name(DeclareShippedFile(file, bind, stack));
     use->mutable_file()->set_name(target + file.path);
-    // Use fixed values: owners and umasks differ between checkouts, which must not replace tasks.
-    use->mutable_file()->set_uid("0");
-    use->mutable_file()->set_gid("0");
-    use->mutable_file()->set_mode(file.executable ? 0555 : 0444);
+    // Owners differ between checkouts, which must not replace tasks unless the owner matters.
+    const bool is_public = (file.mode & 7) == file.mode >> 6;
+    use->mutable_file()->set_uid(std::to_string(is_public ? 0 : file.user));
+    use->mutable_file()->set_gid(std::to_string(is_public ? 0 : file.group));
+    use->mutable_file()->set_mode(file.mode);
   }
 }
 

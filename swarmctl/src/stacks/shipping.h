@@ -1,5 +1,5 @@
-// Turns the files of a project into secrets of its stack. Secrets have versions, reach only the
-// nodes that need them, and are shown to nobody.
+// Turns a few small files of a project into secrets of its stack. This serves the nodes that cannot
+// mount a copy (project_copy.h), such as Docker Engines.
 #pragma once
 
 #include "convert/stack.h"

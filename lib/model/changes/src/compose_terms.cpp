@@ -261,6 +261,12 @@ class Description {
   }
 
   std::vector<std::string> Lines() && {
+    // A read-only copy is stored as a tmpfs.
+    for (auto& [identity, change] : elements_) {
+      for (Element* side : {&change.before, &change.after}) {
+        if (side->key == "tmpfs" && copied_.contains(side->identity)) *side = Element();
+      }
+    }
     PairMovedElements();
     for (const auto& [identity, change] : elements_) {
       if (!change.one().text.empty()) lines_.push_back(change.Line());
@@ -289,6 +295,9 @@ class Description {
   void AddLabel(const std::string& label, const fields::Difference& difference) {
     if (label == access::kStackLabel || label == "com.docker.stack.image") return;
     if (const option::Declaration* own = option::Find(label)) {
+      if (own->key == option::kCopy.key) return AddCopy(label.substr(own->key.size()), difference);
+      if (own->key == option::kRemounts.key && !difference.after.empty())
+        return lines_.push_back(DerivedLabelLine(own->derived, difference));
       if (own->written || own->derived.hidden) return;
       option::Derived derived = own->derived;
       if (derived.compose_key == "{}")
@@ -299,6 +308,14 @@ class Description {
     // In Compose, `labels` holds the containers' labels, and `deploy.labels` the service's own.
     const bool of_service = !hints_.service.empty() && difference.field.starts_with("annotations.");
     lines_.push_back(EntryLine(of_service ? "deploy.labels" : "labels", label, difference));
+  }
+
+  void AddCopy(const std::string& target, const fields::Difference& difference) {
+    copied_.insert(target);
+    const char* change = difference.before.empty()  ? "added"
+                         : difference.after.empty() ? "removed"
+                                                    : "changed";
+    lines_.push_back(absl::StrCat("volumes: ", change, " the copied files at ", target));
   }
 
   void AddHosts(const std::string& key, const std::set<std::string>& before,
@@ -348,6 +365,7 @@ class Description {
   }
 
   const Hints& hints_;
+  std::set<std::string> copied_;  // the targets of the copies that change
   std::vector<std::string> lines_;
   // The map's key is an element's Compose key and its identity, joined by a space.
   std::multimap<std::string, ElementChange> elements_;

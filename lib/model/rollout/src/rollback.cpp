@@ -147,6 +147,9 @@ pb::ServiceSpec EarlierSpec(pb::ServiceSpec kept, const pb::Service* stored) {
   const pb::ServiceSpec& now = stored->spec();
   KeepLogin(now, &kept);
   KeepNodeOfFolders(now, &kept);
+  // Like force_update, this counter is no part of what a release defines.
+  if (const std::string* remounts = model::Of(now).TextOf(option::kRemounts))
+    option::kRemounts.Set(kept.mutable_task()->mutable_container()->mutable_labels(), *remounts);
   kept.mutable_task()->set_force_update(now.task().force_update());
   if (model::Of(kept).Has(option::kAutoscaleMax) && kept.has_replicated() &&
       model::Of(now).Has(option::kAutoscaleMax) && now.has_replicated()) {
