@@ -320,7 +320,7 @@ SWARM_OPTION(kImageUpdatesTried, std::string_view, .key = "swarm.image-updates.t
 SWARM_OPTION(kProjectPath, std::string_view, .key = "swarm.mount:", .written = true,
     .sentence = "where a [path of the project](stacks.md#data-stays-where-it-is) is stored")
 SWARM_OPTION(kCopy, std::string_view, .key = "swarm.copy:", .places = kContainer, .written = true,
-    .executors = "oci docker", .derived = {.compose_key = "volumes", .hidden = true},
+    .inherited = true, .executors = "oci docker", .derived = {.compose_key = "volumes", .hidden = true},
     .sentence = "the image with the [copied files](stacks.md#copied-files) of the mount at that "
                 "path")
 SWARM_OPTION(kRemounts, std::string_view, .key = "swarm.remounts", .places = kContainer,
