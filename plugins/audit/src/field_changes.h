@@ -19,7 +19,7 @@ namespace api = ::swarmd::v1;
 inline bool GivesPrivileges(std::string_view label) {
   return label == option::kPrivileged.key || label == option::kDevices.key ||
          label == option::kGpus.key || label == option::kDockerSocket.key ||
-         label == option::kExecutor.key;
+         label == option::kPrivilegedHooks.key || label == option::kExecutor.key;
 }
 
 // Returns whether the field decides what a service runs, or what its tasks can reach.

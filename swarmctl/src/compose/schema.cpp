@@ -112,7 +112,7 @@ std::span<const Row> Table() {
       Row("services.depends_on.condition", kWord)
           .Words("service_started service_healthy service_completed_successfully"),
       Row("services.depends_on.required", kBoolean),
-      Row("services.depends_on.restart", kBoolean).Unless("false"),
+      Row("services.depends_on.restart", kBoolean),
       Row("services.develop", kMap).Harmless(),
       Row("services.develop.watch", kMaps),
       Row("services.develop.watch.action", kWord)

@@ -16,6 +16,7 @@
 #include "base/strings.h"
 #include "kit/caller.h"
 #include "list_elements.h"
+#include "model/hooks.h"
 #include "model/options.h"
 
 namespace swarm::changes {
@@ -244,6 +245,8 @@ class Description {
     const std::string below = field.substr(std::min(field.size(), term->field.size() + 1));
     switch (term->form) {
       case Form::kMap:
+        if (const auto time = model::HookTimeOf(below); time && key == "environment")
+          return AddHookVariable(*time, below, difference);
         return lines_.push_back(EntryLine(key, below, difference));
       case Form::kLabels:
         return AddLabel(below, difference);
@@ -267,6 +270,8 @@ class Description {
         if (side->key == "tmpfs" && copied_.contains(side->identity)) *side = Element();
       }
     }
+    for (const auto& [time, change] : hooks_)
+      lines_.push_back(std::string(model::ComposeKeyOf(time)) + ": " + change);
     PairMovedElements();
     for (const auto& [identity, change] : elements_) {
       if (!change.one().text.empty()) lines_.push_back(change.Line());
@@ -318,6 +323,15 @@ class Description {
     lines_.push_back(absl::StrCat("volumes: ", change, " the copied files at ", target));
   }
 
+  // The first word of the first hook exists whenever there are hooks.
+  void AddHookVariable(model::HookTime time, const std::string& name,
+                       const fields::Difference& difference) {
+    std::string& change = hooks_.try_emplace(time, "changed").first->second;
+    if (!name.ends_with(".1.command.1")) return;
+    if (difference.before.empty()) change = "added";
+    if (difference.after.empty()) change = "removed";
+  }
+
   void AddHosts(const std::string& key, const std::set<std::string>& before,
                 const std::set<std::string>& after) {
     for (const std::string& host : before) {
@@ -367,6 +381,7 @@ class Description {
   const Hints& hints_;
   std::set<std::string> copied_;  // the targets of the copies that change
   std::vector<std::string> lines_;
+  std::map<model::HookTime, std::string> hooks_;
   // The map's key is an element's Compose key and its identity, joined by a space.
   std::multimap<std::string, ElementChange> elements_;
 };

@@ -12,6 +12,7 @@
 #include "images/images.h"
 #include "json_message.h"
 #include "model/compose_view.h"
+#include "model/hooks.h"
 #include "swarm/objects.h"
 #include "swarm/shapes.h"
 #include "swarm/times.h"
@@ -170,7 +171,10 @@ void WriteConfig(const TaskContainer& container, ObjectWriter& out) {
   config.Text("User", spec.user());
   config.Bool("Tty", spec.tty());
   config.Bool("OpenStdin", spec.open_stdin());
-  WriteTextList("Env", spec.env(), config);
+  pb::ContainerSpec variables;
+  *variables.mutable_env() = spec.env();
+  model::RemoveHookVariables(&variables);
+  WriteTextList("Env", variables.env(), config);
   WriteTextList("Entrypoint", spec.command(), config);
   WriteTextList("Cmd", spec.args(), config);
   config.Text("Image", spec.image());
