@@ -72,7 +72,7 @@ def update(life: Life, name: str) -> None:
     shop, flags = life.shop, ""
     life.history.now.changed.add(name)
     if name == "web":
-        flags = "--env-add V=" + shop.announce(shop.definitions[shop.current], resolves=True)
+        flags = "--env-add V=" + shop.announce(shop.definitions[shop.current])
     life.cluster.must(f"service update --force shop_{name} {flags}")
 
 

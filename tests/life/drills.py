@@ -111,7 +111,7 @@ def full_worker(life: Life, lack: str) -> None:
     life.allow(failing=[node])
     with (faults.no_space if lack == "space" else faults.no_inodes)(life, node):
         await_condition(life, node, "disk-full")
-        number = shop.announce(shop.definitions[shop.current], resolves=True)
+        number = shop.announce(shop.definitions[shop.current])
         life.cluster.must("service update --force shop_web --env-add V=" + number)
         retry(lambda: check(len(life.containers("web")) == shop.file.replicas and not node.containers("web"),
                             f"web stays on {node.name}"))

@@ -17,6 +17,8 @@ Json = dict[str, Any]
 # All machines see this folder, which is in the working directory.
 SHARED = Path("shared")
 BROKEN = ("crash", "never-healthy", "loopback")
+# By default, each deployment would follow the tag, and no release would show that an image is kept.
+POLICIES = {"same": "missing", "policy": "always", "tag": "always"}
 
 
 def service(name: str, *program: str, definition: int | str = 1, **keys: Any) -> Json:
@@ -125,7 +127,7 @@ class Shop:
                     "labels": {"swarm.domain": DOMAIN + ":80"},
                     "restart_policy": {"delay": "8s" if definition.behaviour == "crash" else "1s",
                                        **file.restart_policy}},
-            **{"pull_policy": "always"} if image == "policy" else {})
+            **{"pull_policy": POLICIES[image]} if image in POLICIES else {})
         services = {
             "web": web,
             "db": service("db", "db", definition=file.database, volumes=["data:/data"], networks=["back"],

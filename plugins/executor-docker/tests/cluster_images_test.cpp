@@ -113,10 +113,19 @@ TEST_F(ClusterImagesTest, APinnedTagIsNotPulledAgain) {
   EXPECT_EQ(Calls("POST /images/create"), 1);
 
   engine().image_ids["app:1"] = "sha256:" + std::string(64, 'b');
-  EXPECT_THAT(Prepare("t3").message(), HasSubstr("`swarmctl service update --force web`"));
+  EXPECT_THAT(Prepare("t3").message(), HasSubstr("`swarmctl service update --pull web`"));
   engine().images.insert(first);
   EXPECT_EQ(Prepare("t4"), Status::Ok());
   EXPECT_EQ(engine().OfTask("t4")->body["Image"], first);
+}
+
+TEST_F(ClusterImagesTest, ATagIsPulledOnlyIfTheLeaderAllowsIt) {
+  engine().images.insert("app:1");
+  archives_.pin.set_prefers_own(true);
+  EXPECT_EQ(Prepare("t1"), Status::Ok());
+  archives_.pin.set_never_pulls(true);
+  EXPECT_THAT(Prepare("t2", "app:2").message(), HasSubstr("pull_policy forbids a pull"));
+  EXPECT_EQ(Calls("POST /images/create"), 0);
 }
 
 TEST_F(ClusterImagesTest, AContainerGetsItsSlotsHostnameUnlessItMountsTheEnginesSocket) {

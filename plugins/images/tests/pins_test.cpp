@@ -17,6 +17,7 @@
 #include "pin_rules.h"
 #include "registry/reference.h"
 #include "service/image_pins.h"
+#include "service/image_renewal.h"
 #include "service/release_records.h"
 
 namespace swarm::image_sharing {
@@ -52,10 +53,12 @@ class PinsTest : public testing::Test {
   void Lead() {
     world_.Stop();
     world_.Start({"pins", {Table::kService}}, [this](ComponentContext& context) {
-      PinKeeper::Parts parts{[this](const std::string&) { return known_ ? &*known_ : nullptr; },
-                             [this](const pb::ContainerSpec&, Function<void(std::string)> done) {
-                               done(Digest(in_registry_));
-                             }};
+      PinKeeper::Parts parts{
+          [this](const std::string&) { return known_ ? &*known_ : nullptr; },
+          [this](const pb::ContainerSpec& task, Function<void(std::string)> done) {
+            const bool names_digest = task.image().contains('@');
+            done(Digest(names_digest ? once_in_registry_ : in_registry_));
+          }};
       auto logic = std::make_unique<KeeperLogic>(context, std::move(parts));
       keeper_ = &logic->keeper;
       return logic;
@@ -80,12 +83,20 @@ class PinsTest : public testing::Test {
   void Force() {
     Update([](pb::TaskSpec& task) { task.set_force_update(task.force_update() + 1); });
   }
+  void Renew(const std::string& service = "web",
+             services::ImageOrigin origin = services::ImageOrigin::kRegistry) {
+    world_.UpdateService(service, [origin](pb::ServiceSpec& spec) {
+      spec.mutable_task()->set_force_update(spec.task().force_update() + 1);
+      services::AskForRenewal({origin, WallTime()}, &spec);
+    });
+  }
   std::string AddTask(const std::string& node, const std::string& service_id = "web") {
     const fakes::ServicePtr service = world_.Service(service_id);
     std::string id = "task" + std::to_string(++tasks_);
     world_.AddTask(id, service_id, [&](Task& task) {
       task.node_id = node;
       task.spec = std::make_shared<pb::TaskSpec>(service->spec().task());
+      task.service_annotations = std::make_shared<pb::Annotations>(service->spec().annotations());
       task.spec_version = service->spec_version().index();
       task.desired_state = pb::SHUTDOWN;
     });
@@ -100,6 +111,8 @@ class PinsTest : public testing::Test {
     request.set_origin(found.empty() ? api::PinImageRequest::UNKNOWN : origin);
     request.set_runs(runs);
     request.set_has_other_digests(has_other_digests_);
+    request.set_has_engine(!tagged_.empty());
+    request.set_tagged_id(Digest(tagged_));
     const std::string node = world_.GetTask(task)->node_id;
     std::optional<std::string> digest;
     keeper_->Pin(node, node.starts_with("m"), request, [&digest](const Result<Payload>& answer) {
@@ -121,6 +134,8 @@ class PinsTest : public testing::Test {
   PinKeeper* keeper_ = nullptr;
   std::optional<api::Image> known_;
   std::string in_registry_;
+  std::string once_in_registry_;  // it has lost its tag
+  std::string tagged_;            // in the Docker Engine of the node that asks, if it has one
   bool has_other_digests_ = false;
   std::map<std::string, std::string> contents_;  // by digest
   int tasks_ = 0;
@@ -136,7 +151,7 @@ TEST_F(PinsTest, TasksThatResolveTheTagAtTheSameTimeRunOneImage) {
   EXPECT_EQ(Start("w1", "v2"), "v1");
 }
 
-TEST_F(PinsTest, OnlyAChangedImageOrAForcedUpdateResolvesTheTagAgain) {
+TEST_F(PinsTest, OnlyAChangedImageOrARenewalResolvesTheTagAgain) {
   EXPECT_EQ(Start("m1", "v1"), "v1");
   Update([](pb::TaskSpec& task) { task.mutable_container()->add_env("A=b"); });
   EXPECT_EQ(Start("m1", "v2"), "v1");
@@ -146,6 +161,11 @@ TEST_F(PinsTest, OnlyAChangedImageOrAForcedUpdateResolvesTheTagAgain) {
   });
   EXPECT_EQ(Start("m1", "v2"), "v1") << "an update that is forced only for a label keeps the image";
   Force();
+  EXPECT_EQ(Start("m1", "v2"), "v1") << "so does a restart";
+  Renew();
+  EXPECT_EQ(Start("m1", "v2"), "v2");
+  Force();
+  EXPECT_EQ(Start("m1", "v3"), "v2");
   EXPECT_EQ(Start("m1", "v2"), "v2");
   SetImage("other");
   EXPECT_EQ(Start("m1", "x"), "x");
@@ -170,7 +190,7 @@ TEST_F(PinsTest, ASlotKeepsItsImageIfFailedUpdatesDidNotReachIt) {
 
 TEST_F(PinsTest, TheRollbackOfAServiceReturnsToItsImage) {
   Start("m1", "v1");
-  Force();
+  Renew();
   Start("m1", "v2");
   world_.Write([](Transaction& tx) {
     auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
@@ -192,7 +212,7 @@ TEST_F(PinsTest, ARollbackPastFailedVersionsGetsTheImageThatLastRan) {
   }
   SetImage("image");
   EXPECT_EQ(Start("m1", "v2"), "v1");
-  Force();
+  Renew();
   EXPECT_EQ(Start("m1", "v2"), "v2");
 }
 
@@ -218,7 +238,7 @@ TEST_F(PinsTest, TheRollbackOfAStackGivesTheDigestOfItsTargetOnce) {
   (*rollback.mutable_services())["web"].set_changed(true);
   save(11, rollback);
   EXPECT_EQ(Start("m1", "v3"), "v1");
-  Force();
+  Renew();
   EXPECT_EQ(Start("m1", "v3"), "v3");
 
   rollback.add_to_write("web");
@@ -227,7 +247,7 @@ TEST_F(PinsTest, TheRollbackOfAStackGivesTheDigestOfItsTargetOnce) {
     task.mutable_container()->add_mounts()->set_source("/");
     task.set_force_update(task.force_update() + 1);
   });
-  EXPECT_EQ(Start("m1", "v4"), "v4") << "the old image must not get rights that it never had";
+  EXPECT_EQ(Start("m1", "v4"), "v3") << "the old image must not get rights that it never had";
 }
 
 // The stack "shop", whose services all have the tag of `web`.
@@ -237,12 +257,12 @@ class StackPinsTest : public PinsTest {
     world_.UpdateService(
         "web", [](pb::ServiceSpec& spec) { spec.mutable_annotations()->set_name("shop_web"); });
   }
-  void Add(const std::string& id, bool is_job, std::uint64_t force_update = 0) {
+  void Add(const std::string& id, bool is_job, bool renews = false) {
     world_.AddService(id, 1, [&](pb::Service& service) {
       pb::ServiceSpec& spec = *service.mutable_spec();
       spec.mutable_annotations()->set_name("shop_" + id);
       (*spec.mutable_annotations()->mutable_labels())[access::kStackLabel] = "shop";
-      spec.mutable_task()->set_force_update(force_update);
+      if (renews) services::AskForRenewal({services::ImageOrigin::kRegistry, WallTime()}, &spec);
       if (is_job) spec.mutable_replicated_job();
     });
   }
@@ -270,21 +290,24 @@ class StackPinsTest : public PinsTest {
   }
 };
 
-TEST_F(StackPinsTest, EachRunOfAJobHasTheImageOfItsStackUnlessItIsForced) {
+TEST_F(StackPinsTest, EachRunOfAJobHasTheImageOfItsStackUnlessItIsRenewed) {
   Start("m1", "v1");
   Add("job", true);
   EXPECT_EQ(PinOfNextRun("job"), "v1");
-  Force();
+  Renew();
   Start("m1", "v2");
   EXPECT_EQ(PinOfNextRun("job"), "v2");
   SetImage("image:latest@" + Digest("v3"));
   EXPECT_EQ(PinOfNextRun("job"), "v3");
-  world_.UpdateService("job",
-                       [](pb::ServiceSpec& spec) { spec.mutable_task()->set_force_update(1); });
+  Renew("job");
   EXPECT_EQ(CurrentPins(*world_.view(), *world_.Service("job")).pins(0).digest(), "");
   EXPECT_EQ(PinOfNextRun("job"), "v3");
   SetImage("other");
   Start("m1", "x");
+  EXPECT_EQ(PinOfNextRun("job"), "v3") << "without a service of that tag, it keeps its image";
+  world_.UpdateService("job", [](pb::ServiceSpec& spec) {
+    services::AskForRenewal({services::ImageOrigin::kRegistry, WallTime()}, &spec);
+  });
   EXPECT_EQ(PinOfNextRun("job"), "");
 }
 
@@ -292,10 +315,10 @@ TEST_F(StackPinsTest, ANewServiceTakesTheImageOfItsStackOnce) {
   Add("worker", false);
   Start("m1", "v1");
   EXPECT_EQ(Ask(AddTask("w1", "worker")), "v1");
-  Add("newest", false, 1);
+  Add("newest", false, true);
   EXPECT_EQ(Ask(AddTask("w1", "newest")), "");
   SaveRelease(1, world_.Service("web")->spec(), "v1");
-  Force();
+  Renew();
   EXPECT_EQ(Start("m1", "v2"), "v2");
   EXPECT_EQ(Ask(AddTask("w1", "worker")), "v1");
   Add("job", true);
@@ -356,10 +379,43 @@ TEST_F(PinsTest, TheRegistryChoosesAmongTheDigestsOfAnEnginesImage) {
   has_other_digests_ = true;
   in_registry_ = "new index";
   EXPECT_EQ(Start("m1", "old index"), "new index");
-  Force();
+  Renew();
   in_registry_ = "";
   Start("m1", "old index");
   EXPECT_EQ(Ask(AddTask("w1")), "old index");
+}
+
+TEST_F(PinsTest, AStackBeginsWithTheImageThatTheClusterOrTheEngineHas) {
+  constexpr Origin kOld = api::PinImageRequest::UNKNOWN;
+  in_registry_ = "newest";
+  SetKnown("cached", false);
+  EXPECT_EQ(Ask(AddTask("w1")), "cached");
+  Renew("web", services::ImageOrigin::kNode);
+  tagged_ = "engine's";
+  EXPECT_EQ(Start("m1", "engine's", kOld), "engine's");
+  EXPECT_EQ(Start("w1", "other", kOld), "engine's");
+  Renew("web", services::ImageOrigin::kNode);
+  once_in_registry_ = "worker's";
+  EXPECT_EQ(Start("w1", "worker's", kOld), "worker's");
+  EXPECT_EQ(Start("w2", "newest"), "worker's") << "a move keeps the image";
+  Renew();
+  EXPECT_EQ(Start("m1", "cached", kOld), "newest") << "a pull reaches a node that does not pull";
+}
+
+TEST_F(PinsTest, OnlyAUsersPullMovesTheTagOfAnEngine) {
+  const auto noted = [this] {
+    return contents_[PinOfNextTask(*world_.view(), *world_.Service("web")).tagged_ids().at("m1")];
+  };
+  tagged_ = "v1";
+  Start("m1", "v1");
+  tagged_ = "v2";
+  Force();
+  Start("m1", "v2");
+  EXPECT_EQ(noted(), "v1");
+  world_.AddService("other", 1);
+  tagged_ = "v3";
+  Ask(AddTask("m1", "other"), "v3");
+  EXPECT_EQ(noted(), "v3");
 }
 
 TEST_F(PinsTest, DockerEnginesIgnorePins) {

@@ -72,7 +72,8 @@ class Applications(two_nodes.Cluster):
         self.registry.push("debian:stable", [self.layer.read_bytes()],
                            Env=["PATH=/usr/sbin:/usr/bin", "VERSION=" + version])
 
-    def up(self, flags=""):
+    def up(self, flags="--pull missing"):
+        """All services have one tag, so by default those without data would follow it."""
         def deploy(project):
             return self.deploy(project, "GREETING=" + self.greeting, flags)
 
@@ -170,7 +171,7 @@ class Applications(two_nodes.Cluster):
 
     def pull_the_moved_tag(self):
         self.version = "v2"
-        self.up("--resolve-image always")
+        self.up("--pull always")
         self.judge()
 
     def down_and_up(self):

@@ -21,7 +21,7 @@ from image_archives import image_archive  # noqa: E402
 from machines import check, eventually, output  # noqa: E402
 
 PROGRAMS = "/usr/lib/postgresql/15/bin"
-DATA = "/var/lib/postgresql/data"
+DATA, NOTES = "/var/lib/postgresql/data", "/notes"
 # The layer has a new database in /data, and no pg_isready. Each server has the process ID 1, as in Docker's
 # image, so PostgreSQL's own lock file does not keep a second server out.
 SERVER = f"""/busybox --install -s /bin
@@ -92,9 +92,17 @@ class Shop(built.Cluster):
         self.must("systemctl start swarmd")
 
     def move(self):
+        """The tag has moved since the container was created, and a VOLUME of the image has a file."""
+        image = self.must("docker inspect --format '{{.Image}}' shop-db-1")
+        self.must(f"docker exec shop-db-1 sh -c 'echo kept > {NOTES}/note' && docker load -i ../newer.tar")
+        tagged = self.must("docker images -q postgres:15")
         self.follow("1.")
         self.follow("2.")
         self.expect("shop_db")
+        self.must("swarmctl service restart --wait shop_db && swarmctl stack deploy")
+        check(self.must("docker inspect --format '{{.Image}}' $(docker ps -q)") == image, "another image runs")
+        check(self.must("docker images -q postgres:15") == tagged, "the engine's tag has moved")
+        check("kept" in self.must(f"swarmctl exec shop_db -- cat {NOTES}/note"), "the volume is empty")
 
     def go_back(self):
         self.follow("Go back")
@@ -136,10 +144,12 @@ def prepare(folder, _):
                shared / "client/cli-plugins/docker-compose")
     (shared / "shop/compose.yaml").write_text(guide.read("guide/from-compose.md")[1]["compose.yaml"])
     settings = {"Cmd": ["sh", "-c", SERVER], "Env": [f"PATH={PROGRAMS}:/bin"], "StopSignal": "SIGINT",
-                "Volumes": {DATA: {}}}
+                "Volumes": {DATA: {}, NOTES: {}}}
     layer = Path(debian.output_of("small-layers"), "postgresql.tar.gz")
-    image = image_archive("postgres:15", settings, [("bin/sh", "/busybox")], [layer])
-    (shared / "image.tar").write_bytes(image)
+    for name in "image", "newer":
+        image = image_archive("postgres:15", {**settings, "Labels": {"version": name}},
+                              [("bin/sh", "/busybox")], [layer])
+        (shared / f"{name}.tar").write_bytes(image)
 
 
 if __name__ == "__main__":

@@ -256,6 +256,24 @@ class ImageClusterTest(unittest.TestCase):
         self.first.await_ready()
         self.expect_output(self.first, "two", name, other, "pulled-version")
 
+    def test_a_deployment_moves_a_tag_only_for_services_without_data(self):
+        registry, name = self.serve(Image("v1"))
+        common = {"image": name, "network_mode": "none", "restart": "always",
+                  "deploy": {"update_config": {"monitor": "1ms"}}}
+        file = self.folder / "compose.yaml"
+        file.write_text(json.dumps({"services": {"web": common, "db": {**common, "volumes": ["/data"]}}}))
+
+        def deploy(*flags):
+            self.first.ctl("stack", "deploy", "s", "-c", file, *flags)
+            return [self.first.ctl("exec", service, "--", "/busybox", "cat", "/version").strip()
+                    for service in ("s_web", "s_db")]
+        deploy()
+        registry.paths.update(Image("v2").served("team/app"))
+        self.first.ctl("service", "restart", "--wait", "s_web", "s_db")
+        self.assertEqual(deploy("--pull", "missing"), ["v1", "v1"])
+        self.assertEqual(deploy(), ["v2", "v1"])
+        self.assertEqual(deploy("--pull", "always"), ["v2", "v2"])
+
     def test_dockers_client_pulls_tags_and_removes(self):
         worker, old, new = self.add("w1"), Image("first-version"), Image("second-version")
         registry, name = self.serve(old)

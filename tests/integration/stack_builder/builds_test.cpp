@@ -175,6 +175,16 @@ TEST_F(BuildsTest, AFolderBecomesAPageOnThreeNodesWithoutARegistry) {
     n1.GoodCtl({"service", "update", "shop_db", "--label-add", "n=" + std::to_string(i)});
   }
   EXPECT_THAT(Good(Deploy()), testing::ContainsRegex("image shop-web:build-[0-9a-f]+ removed"));
+
+  n1.GoodCtl({"stack", "rm", "shop"});
+  const Words tags = {"docker", "-H", n1.engine().address(), "images", "--format={{.Tag}}"};
+  EXPECT_TRUE(Eventually(
+      [&] {
+        n1.GoodCtl({"image", "prune"});
+        return !Good(Execute(tags)).contains("sha256-");
+      },
+      60s));
+  EXPECT_THAT(n1.GoodCtl({"image", "ls"}), Not(HasSubstr("build-")));
 }
 
 TEST_F(BuildsTest, PushesToARegistryWithTheLoginOfAHelper) {
@@ -202,23 +212,23 @@ TEST_F(BuildsTest, PushesToARegistryWithTheLoginOfAHelper) {
   };
 
   WriteText(project_ / "Dockerfile", "FROM scratch\nCOPY missing /\n");
-  const Finished failed = Deploy();
+  const Finished failed = Deploy({"--push"});
   EXPECT_NE(failed.code, 0);
   EXPECT_THAT(failed.err, HasSubstr("service shop_web: building 127.0.0.1:5000/web:1 failed"));
   EXPECT_THAT(n1.GoodCtl({"network", "ls"}), Not(HasSubstr("shop")));
 
   WriteText(project_ / "Dockerfile", kDockerfile);
-  const Finished first = Deploy({"--with-registry-auth"});
+  const Finished first = Deploy({"--push", "--with-registry-auth"});
   ASSERT_EQ(first.code, 0) << first.out << first.err;
   EXPECT_THAT(first.out, HasSubstr("image 127.0.0.1:5000/web:1 pushed"));
   EXPECT_THAT(first.out + first.err, Not(HasSubstr("hunter2")));
   EXPECT_THAT(n1.GoodCtl({"service", "inspect", "shop_web"}), HasSubstr("/web:1@sha256:"));
   EXPECT_TRUE(prints("one"));
-  EXPECT_THAT(Good(Deploy()), HasSubstr("service shop_web unchanged"));
+  EXPECT_THAT(Good(Deploy({"--push"})), HasSubstr("service shop_web unchanged"));
 
   // The node can pull this build only if the service has kept its login.
   WriteText(project_ / "page", "two\n");
-  EXPECT_THAT(Good(Deploy()), HasSubstr("service shop_web updated"));
+  EXPECT_THAT(Good(Deploy({"--push"})), HasSubstr("service shop_web updated"));
   EXPECT_TRUE(prints("two"));
 }
 

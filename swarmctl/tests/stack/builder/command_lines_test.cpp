@@ -54,6 +54,22 @@ TEST(BuildCommandTest, EachValueIsOneArgument) {
                    "--add-host=db:10.0.0.1", "/my src"}));
 }
 
+TEST(BuildCommandTest, BuildxGetsEveryKey) {
+  convert::Build build;
+  build.context = "/src";
+  build.cache_to = {"type=inline"};
+  build.no_cache_filter = {"deps"};
+  build.entitlements = {"network.host"};
+  build.ulimits = {"nofile=1:2"};
+  build.shm_size = 1024;
+  build.provenance = "mode=max";
+  build.sbom = "true";
+  EXPECT_EQ(LineOf(BuildCommand(Builder::kBuildx, build, "a:1")),
+            "docker buildx build --load --tag=a:1 --cache-to=type=inline --no-cache-filter=deps "
+            "--allow=network.host --ulimit=nofile=1:2 --shm-size=1024 --provenance=mode=max "
+            "--sbom=true /src");
+}
+
 TEST(BuildCommandTest, SecretsAreNotOnTheCommandLine) {
   setenv("BUILD_TEST_TOKEN", "hunter3", 1);
   convert::Build build;

@@ -27,7 +27,9 @@ namespace swarm::ctl {
 namespace {
 
 using registry::test::RegistryServer;
+using testing::ElementsAre;
 using testing::HasSubstr;
+using testing::IsEmpty;
 using testing::Not;
 
 const std::string kBuiltId(64, 'a');
@@ -93,6 +95,14 @@ class StackImagesTest : public testing::Test {
     image->set_loaded(true);
     image->add_nodes("n1");
   }
+  // Makes the leader say that the service runs the digest.
+  swarmd::v1::StackImageFacts::Service& SetRuns(const std::string& key, const std::string& digest) {
+    images_.set_pins_tags(true);
+    images_.mutable_of_stack()->set_stack("s");
+    auto& service = (*images_.mutable_of_stack()->mutable_services())["s_" + key];
+    service.mutable_pin()->set_digest(digest);
+    return service;
+  }
   // Puts an image into the test's registry, and returns its digest.
   std::string Publish(const std::string& name, const std::string& labels = "{}") {
     const std::string config =
@@ -119,12 +129,18 @@ class StackImagesTest : public testing::Test {
     EXPECT_TRUE(flags.Parse(arguments).ok());
     Client client([this] { return Connect(); }, {});
     Invocation run(client, environment, std::move(flags), {});
+    run.now = now_;
     convert::Stack stack = file_;
     auto images = StackImages::Plan(run, &stack, stored_);
     const Status status = images.ok() ? images->Build() : images.status();
     if (!status.ok()) return run.err.Take() + "Error: " + status.message();
     stored_.Clear();
+    renewals_.clear();
     for (const auto& [key, service] : stack.services) {
+      if (service.renewal) {
+        const bool pulls = service.renewal == services::ImageOrigin::kRegistry;
+        renewals_.push_back(key + (pulls ? " pulls" : " takes the node's"));
+      }
       *stored_.add_services()->mutable_spec() = service.spec;
     }
     return run.err.Take();
@@ -149,6 +165,8 @@ class StackImagesTest : public testing::Test {
   pb::ListNodesResponse nodes_;
   convert::Stack file_;
   pb::ListServicesResponse stored_;
+  WallTime now_;
+  std::vector<std::string> renewals_;  // of the last deployment
 };
 
 TEST_F(StackImagesTest, ResolveImageChangedAndNeverKeepTheStoredDigest) {
@@ -183,6 +201,72 @@ TEST_F(StackImagesTest, ATagIsNotPinnedUnasked) {
   EXPECT_EQ(Deploy({"--resolve-image", "always"}), "");
   EXPECT_EQ(StoredImage(0), Remote("app:1@") + digest);
   EXPECT_EQ(StoredImage(1), Remote("db:1"));
+}
+
+TEST_F(StackImagesTest, ALaterDeploymentPullsForServicesWithoutData) {
+  const std::string first = Publish("app:1");
+  for (const char* key : {"web", "db", "job"}) {
+    Add(key, Remote("app:1"));
+    SetRuns(key, first);
+  }
+  SetRuns("db", first).set_has_data(true);
+  file_.services[2].second.spec.mutable_replicated_job();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Deploy(), "");
+  EXPECT_THAT(renewals_, IsEmpty());
+
+  const std::string second = Publish("app:1", R"({"new":""})");
+  Deploy();
+  EXPECT_THAT(renewals_, ElementsAre("web pulls"));
+  EXPECT_EQ(StoredImage(), Remote("app:1"));
+  Deploy({"--pull", "missing"});
+  EXPECT_THAT(renewals_, IsEmpty());
+  SetRuns("web", second);
+  Deploy({"--pull", "always"});
+  EXPECT_THAT(renewals_, ElementsAre("db pulls", "job pulls"));
+
+  server_.Fail(503);
+  EXPECT_THAT(Deploy({"--pull", "always"}), testing::StartsWith("Warning: "));
+  EXPECT_THAT(renewals_, IsEmpty());
+  SetRuns("web", first).set_registry_digest(second);
+  EXPECT_EQ(Deploy(), "") << "the leader reaches the registry";
+  EXPECT_THAT(renewals_, ElementsAre("web pulls"));
+}
+
+TEST_F(StackImagesTest, PullPolicySaysWhenToPull) {
+  Publish("app:1");
+  convert::PullPolicy& policy = Add("db", Remote("app:1")).pull;
+  SetRuns("db", kOtherDigest).set_has_data(true);
+  policy.kind = convert::PullPolicy::kNever;
+  EXPECT_THAT(Deploy(), HasSubstr("no node has the image"));
+  policy = {convert::PullPolicy::kRefresh, std::chrono::hours(24)};
+  Deploy();
+  EXPECT_THAT(renewals_, ElementsAre("db pulls"));
+  now_ += std::chrono::hours(23);
+  Deploy();
+  EXPECT_THAT(renewals_, IsEmpty());
+  now_ += std::chrono::hours(1);
+  Deploy();
+  EXPECT_THAT(renewals_, ElementsAre("db pulls"));
+}
+
+TEST_F(StackImagesTest, AnImageThatWasLoadedOrBuiltAgainIsDeployed) {
+  Add("loaded", Remote("a:1"));
+  Add("built", Remote("b:1"));
+  AddLoaded(Remote("a:1"), kOtherDigest);
+  SetRuns("loaded", kOtherDigest).set_has_data(true);
+  swarmd::v1::ImagePin& pin = *SetRuns("built", "").mutable_pin();
+  (*pin.mutable_node_digests())["n1"] = (*pin.mutable_tagged_ids())["n1"] = kOtherDigest;
+  swarmd::v1::EngineReport& engine = *images_.mutable_of_stack()->add_engines();
+  engine.set_node_id("n1");
+  engine.add_tags()->set_name(Remote("b:1"));
+  engine.mutable_tags(0)->set_id(kOtherDigest);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Deploy(), "");
+  EXPECT_THAT(renewals_, IsEmpty());
+  images_.mutable_images(0)->set_digest(kPushedDigest);
+  engine.mutable_tags(0)->set_id(kPushedDigest);
+  EXPECT_EQ(Deploy(), "");
+  EXPECT_THAT(renewals_, ElementsAre("loaded takes the node's", "built takes the node's"));
+  EXPECT_THAT(server_.requests(), IsEmpty());
 }
 
 TEST_F(StackImagesTest, AnUnresponsiveRegistryGivesWarnings) {
@@ -276,15 +360,38 @@ TEST_F(StackImagesTest, MissingPrerequisitesAreReportedBeforeTheBuild) {
   EXPECT_THAT(Calls(), Not(HasSubstr("--tag")));
 }
 
-TEST_F(StackImagesTest, AnImageIsDeployedWithoutABuilder) {
-  const std::string digest = Publish("app:1");
+TEST_F(StackImagesTest, OnlyTheImageOfARegistryIsDeployedWithoutABuilder) {
   AddBuilt("web", Remote("app:1"));
-  EXPECT_THAT(Deploy(), testing::StartsWith("Warning: service s_web: " + Remote("app:1") +
-                                            " is not built: no image builder is available"));
+  EXPECT_THAT(Deploy(), testing::AllOf(testing::StartsWith("Error: "), HasSubstr("--no-build")));
+  const std::string digest = Publish("app:1");
+  EXPECT_THAT(Deploy(), HasSubstr("is not built, because its registry has an image"));
   EXPECT_EQ(StoredImage(), Remote("app:1"));
+  SetRuns("web", digest);
+  server_.Fail(503);
+  EXPECT_THAT(Deploy(), Not(HasSubstr("Error: ")));
+  server_.Fail(0);
   Deploy({"--resolve-image", "always"});
   EXPECT_EQ(StoredImage(), Remote("app:1@") + digest);
   EXPECT_THAT(Deploy({"--build"}), testing::StartsWith("Error: "));
+}
+
+TEST_F(StackImagesTest, NothingIsPushedUnasked) {
+  InstallBuilder();
+  AddLoaded(BuildName(Remote("app:1"), kBuiltId), kOtherDigest);
+  AddBuilt("web", Remote("app:1"));
+  Deploy();
+  EXPECT_EQ(StoredImage(), BuildName(Remote("app:1"), kBuiltId) + "@" + kOtherDigest);
+  images_.set_has_nodes_without_pins(true);
+  EXPECT_THAT(Deploy(), HasSubstr("add --push"));
+  EXPECT_THAT(Calls(), Not(HasSubstr("push")));
+}
+
+TEST_F(StackImagesTest, AKeyThatTheBuilderLacksIsRefused) {
+  InstallBuilder();
+  convert::Build& build = AddBuilt("web", "");
+  build.sbom = "false";
+  build.cache_to = {"type=gha"};
+  EXPECT_THAT(Deploy(), HasSubstr("podman cannot build with cache_to"));
 }
 
 TEST_F(StackImagesTest, APushReplacesOnlyWhatWasBuiltHere) {
@@ -297,19 +404,16 @@ TEST_F(StackImagesTest, APushReplacesOnlyWhatWasBuiltHere) {
               HasSubstr("is not built, because its registry has an image of that name"));
   EXPECT_EQ(StoredImage(0), name + "@" + foreign);
   EXPECT_EQ(StoredImage(1), StoredImage(0));
-  server_.Fail(503);
-  EXPECT_THAT(Deploy(), HasSubstr("is not built, because its registry may have an image"));
-  server_.Fail(0);
 
-  Deploy({"--build"});
+  Deploy({"--push"});
   EXPECT_EQ(StoredImage(0), BuildName(name, kBuiltId) + "@" + kPushedDigest);
-  Deploy();
+  Deploy({"--push"});
   EXPECT_EQ(StoredImage(1), BuildName(name, kBuiltId) + "@" + kPushedDigest);
   EXPECT_THAT(Calls(), Not(HasSubstr("docker://" + name + "\n")));
 
   stored_.Clear();
   const std::string own = Publish("app:1", R"({"swarmd.built-as":")" + name + "\"}");
-  EXPECT_THAT(Deploy(), Not(HasSubstr("Warning")));
+  EXPECT_THAT(Deploy({"--push"}), Not(HasSubstr("Warning")));
   EXPECT_EQ(StoredImage(), name + "@" + kPushedDigest);
   file_.services[0].second.pull.kind = convert::PullPolicy::kAlways;
   EXPECT_EQ(Deploy(), "");
@@ -359,20 +463,21 @@ TEST_F(StackImagesTest, ABuildIsForThePlatformsOfItsNodes) {
   registry_timeout_ = Duration::zero();
   AddBuilt("web", "r.test/app:1");
   install("false");
-  EXPECT_THAT(Deploy(), testing::AllOf(HasSubstr("qemu-user-static"), Not(HasSubstr("Error"))));
+  EXPECT_THAT(Deploy({"--push"}),
+              testing::AllOf(HasSubstr("qemu-user-static"), Not(HasSubstr("Error"))));
   EXPECT_EQ(StoredTask().placement().platforms_size(), 1);
   install("true");
-  EXPECT_THAT(Deploy(), Not(HasSubstr("Warning")));
+  EXPECT_THAT(Deploy({"--push"}), Not(HasSubstr("Warning")));
   EXPECT_EQ(StoredTask().placement().platforms_size(), 2);
   EXPECT_THAT(Calls(), HasSubstr("manifest push"));
   file_.services[0].second.spec.mutable_task()->mutable_placement()->add_constraints(
       "node.platform.arch == s390x");
-  Deploy();
+  Deploy({"--push"});
   ASSERT_EQ(StoredTask().placement().platforms_size(), 1);
   EXPECT_EQ(StoredTask().placement().platforms(0).architecture(), "s390x");
   file_.services[0].second.spec.mutable_task()->clear_placement();
   install("false");
-  EXPECT_THAT(Deploy(), HasSubstr("Error: "))
+  EXPECT_THAT(Deploy({"--push"}), HasSubstr("Error: "))
       << "the build failed for a platform on which the service runs";
 }
 

@@ -32,9 +32,13 @@ class PlanTest : public testing::Test {
       return Status(Code::kNotFound, "no such file");
     };
     const auto project = compose::ReadProject(sources);
-    const auto stack = project.ok() ? convert::ToStack(*project, sources)
-                                    : Result<convert::Stack>(project.status());
+    auto stack = project.ok() ? convert::ToStack(*project, sources)
+                              : Result<convert::Stack>(project.status());
     EXPECT_TRUE(stack.ok()) << stack.status();
+    for (std::size_t i = 0; stack.ok() && i < stack->services.size(); ++i) {
+      if (renewed_.contains(stack->services[i].first))
+        stack->services[i].second.renewal = services::ImageOrigin::kRegistry;
+    }
     return stack.ok() ? MakePlan(*stack, state_, prune, WallTime()) : Plan();
   }
   std::string Text(const std::string& file, bool prune = false) {
@@ -94,6 +98,7 @@ class PlanTest : public testing::Test {
   }
 
   ClusterState state_;
+  std::set<std::string> renewed_;  // the keys of the services that get their tags' newest images
 };
 
 TEST_F(PlanTest, ABridgeBecomesAnOverlayUnlessItExists) {
@@ -408,23 +413,23 @@ TEST_F(PlanTest, ReportsPortsThatCloseOrAreBrieflyUnavailable) {
               IsEmpty());
 }
 
-TEST_F(PlanTest, AJobOrANewServiceIsForcedOnlyIfTheNewestImageIsWanted) {
+TEST_F(PlanTest, ARenewalReachesMigrationsAndNewServicesAndIsNotRepeated) {
   state_.pins_tags = true;
-  const auto forced = [this](const std::string& worker) {
-    const Plan plan = PlanFor(
-        "services: {web: {image: i}, migrate: {image: i}, worker: {image: i, depends_on: "
-        "{migrate: {condition: service_completed_successfully}}, " +
-        worker + "}}");
-    std::vector<std::string> out;
-    for (const ServiceStep& step : plan.services) {
-      if (step.spec.task().force_update() > 0) out.push_back(step.key);
-    }
-    return out;
+  const auto file = [](const std::string& more) {
+    return "services: {migrate: {image: i}, db: {image: i}, web: {image: i, depends_on: {migrate: "
+           "{condition: service_completed_successfully}}}, " +
+           more + "}";
   };
-  EXPECT_THAT(forced("pull_policy: always"), IsEmpty()) << "a new stack has no older image";
-  Store(Web(""));
-  EXPECT_THAT(forced(""), IsEmpty());
-  EXPECT_THAT(forced("pull_policy: always"), ElementsAre("migrate", "worker"));
+  Store(file(""));
+  renewed_ = {"web"};
+  const Plan plan = PlanFor(file("worker: {image: i}"));
+  for (const ServiceStep& step : plan.services) {
+    EXPECT_EQ(model::Of(step.spec).Has(option::kImageRenewal), step.key != "db") << step.key;
+    EXPECT_EQ(step.action == Action::kNone, step.key == "db") << step.key;
+  }
+  Store(file(""));
+  renewed_.clear();
+  for (const ServiceStep& step : PlanFor(file("")).services) EXPECT_EQ(step.action, Action::kNone);
 }
 
 TEST_F(PlanTest, AMigrationRunsAgainIfItsDependantHasANewerImage) {
@@ -442,8 +447,8 @@ TEST_F(PlanTest, AMigrationRunsAgainIfItsDependantHasANewerImage) {
   state_.moved_tags = {"s_web"};
   EXPECT_EQ(PlanFor(file("")).services.at(0).action, Action::kNone) << "web was rolled back";
   EXPECT_THAT(PlanFor(file("deploy: {labels: {swarm.image-updates: 'true'}}")).warnings,
-              ElementsAre(HasSubstr("`swarmctl stack deploy s --resolve-image always`"),
-                          HasSubstr("without running its migration")));
+              ElementsAre(HasSubstr("without running its migration")));
+  EXPECT_THAT(PlanFor(file("")).notes, ElementsAre(HasSubstr("--pull always")));
 }
 
 TEST_F(PlanTest, AnAutoscaledServiceKeepsItsReplicasUnlessTheFileGivesThem) {
