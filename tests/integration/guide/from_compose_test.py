@@ -100,7 +100,7 @@ class Shop(built.Cluster):
         self.follow("2.")
         self.expect("shop_db")
         self.must("swarmctl service restart --wait shop_db && swarmctl stack deploy")
-        check(self.must("docker inspect --format '{{.Image}}' $(docker ps -q)") == image, "another image runs")
+        check(self.must("docker inspect --format '{{.Image}}' $(docker ps -q)") == image, "a new image runs")
         check(self.must("docker images -q postgres:15") == tagged, "the engine's tag has moved")
         check("kept" in self.must(f"swarmctl exec shop_db -- cat {NOTES}/note"), "the volume is empty")
 

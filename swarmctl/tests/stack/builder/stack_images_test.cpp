@@ -119,7 +119,7 @@ class StackImagesTest : public testing::Test {
   std::string Deploy(std::vector<std::string> arguments = {}) {
     Environment environment;
     environment.connect = [this](const std::string&) { return Connect(); };
-    environment.now = [] { return WallTime(); };
+    environment.now = [this] { return now_; };
     environment.read = [this](const std::string&) -> Result<std::string> { return config_; };
     environment.runs_programs = true;
     environment.registry_timeout = registry_timeout_;
@@ -129,7 +129,6 @@ class StackImagesTest : public testing::Test {
     EXPECT_TRUE(flags.Parse(arguments).ok());
     Client client([this] { return Connect(); }, {});
     Invocation run(client, environment, std::move(flags), {});
-    run.now = now_;
     convert::Stack stack = file_;
     auto images = StackImages::Plan(run, &stack, stored_);
     const Status status = images.ok() ? images->Build() : images.status();
