@@ -55,8 +55,6 @@ DIFFERENCES = [
     ("whether it runs", "crash, reboot", "without `restart`"),
     # Restarts it.
     ("whether it runs", "reboot", "with `on-failure`"),
-    # Resolves the tag again.
-    ("image", "restart, down and up", "any"),
     # Assigns a new one.
     ("hostname", "restart", "without volumes"),
     # Assigns a new one at the next deployment, unless the service has volumes.
@@ -300,8 +298,9 @@ class UnderCompose(Project):
 
 
 class OnNode(Project):
-    UP = "swarmctl stack deploy --wait --timeout 4m"
-    PULL = UP + " --resolve-image always"
+    # By default, a deployment pulls for services without data, as image_cluster_test shows.
+    UP = "swarmctl stack deploy --wait --timeout 4m --pull missing"
+    PULL = UP.replace("missing", "always")
     RESTART, DOWN = "swarmctl service restart --wait --timeout 4m {}", "swarmctl stack rm"
     EXEC = "swarmctl exec {0}_{1} --"
 
