@@ -499,7 +499,7 @@ TEST_F(DeployerTest, CannotDuplicateOrChangeAdminGivenValues) {
   Put(Parsed<pb::Service>("id: 'web' spec " + spec(gpu, "shop_a", "huge=never")));
   EXPECT_EQ(Update(spec(gpu, "shop_a", "huge=never,size=1m")), "allowed");
   EXPECT_THAT(Update(spec(gpu + gpu, "shop_a", "huge=never")), Says("gpus"));
-  EXPECT_THAT(Update(spec(gpu, "shop_b", "huge=never")), Says("addresses"));
+  EXPECT_EQ(Update(spec(gpu, "shop_b", "huge=never")), "allowed");
   EXPECT_THAT(Update(spec(gpu, "shop_a", "huge=always")), Says("options[huge]"));
 }
 

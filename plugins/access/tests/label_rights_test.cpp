@@ -47,7 +47,9 @@ TEST(LabelRightsTest, FollowFromTheDeclarations) {
       {"EF---", "swarm.backup.dump"},
       {"LL---", "swarm.autoscale.query swarm.of-a-plugin swarm.backup.misspelt swarm.domains"},
       {"--F--", "swarm.certificate swarm.project-file swarm.version-of swarm.version-deployed"},
+      {"---F-", "swarm.network-of"},
       {"-----",
+       "swarm.engine-network "
        "swarm.engine-host swarm.drain swarm.replace-machine swarm.encrypt swarm.silence-timeout "
        "swarm.allow.privileged swarm.allow.anything swarm.expects:data swarm.slot.service "
        "com.docker.swarm.service.name com.docker.swarm.constraints.x"},

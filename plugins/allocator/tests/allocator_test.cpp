@@ -600,5 +600,52 @@ TEST_F(AllocatorTest, ATaskOnTheHostsNetworkRunsWithoutItsDomain) {
   EXPECT_EQ(world_.GetTask("t")->extras->networks.size(), 1U);
 }
 
+TEST_F(AllocatorTest, AFixedAddressGoesOnlyToItsServicesTasks) {
+  AddNetwork("net", [](pb::Network& network) {
+    pb::IPAMConfig& config = *network.mutable_spec()->mutable_ipam()->add_configs();
+    config.set_subnet("10.9.0.0/24");
+    (*config.mutable_reserved())["printer"] = "10.9.0.3";
+  });
+  const auto fix = [](pb::TaskSpec* task) {
+    task->clear_networks();
+    task->add_networks()->set_target("net");
+    task->mutable_networks(0)->add_addresses("10.9.0.2");
+  };
+  const auto add_task = [&](const std::string& id) {
+    world_.AddTask(id, "dns", [&](Task& task) {
+      auto spec = std::make_shared<pb::TaskSpec>(*task.spec);
+      fix(spec.get());
+      task.spec = std::move(spec);
+    });
+  };
+  world_.AddService("dns", 1, [&](pb::Service& s) { fix(s.mutable_spec()->mutable_task()); });
+  Start();
+  EXPECT_EQ(Vip("dns"), "10.9.0.4/24");
+  add_task("first");
+  add_task("second");
+  world_.sim().Settle();
+  EXPECT_EQ(TaskAddress("first"), "10.9.0.2/24");
+  EXPECT_EQ(TaskAddress("second"), "");
+  world_.Write([](Transaction& tx) { return tx.Delete(Table::kTask, "first"); });
+  world_.sim().Settle();
+  EXPECT_EQ(TaskAddress("second"), "10.9.0.2/24");
+}
+
+TEST_F(AllocatorTest, OnlyAVersionOfANetworkMayHaveItsSubnet) {
+  Start();
+  for (const std::string name : {"back", "back-new", "other"}) {
+    AddNetwork(name, [&name](pb::Network& network) {
+      pb::Annotations& annotations = *network.mutable_spec()->mutable_annotations();
+      annotations.set_name(name);
+      (*annotations.mutable_labels())["com.docker.stack.namespace"] = "shop";
+      (*annotations.mutable_labels())["swarm.network-of"] = "back";
+      network.mutable_spec()->mutable_ipam()->add_configs()->set_subnet("10.9.0.0/24");
+    });
+    world_.sim().Settle();
+  }
+  EXPECT_EQ(Network("back-new")->ipam().configs(0).gateway(), "10.9.0.1");
+  EXPECT_FALSE(IsAllocated(*Network("other")));
+}
+
 }  // namespace
 }  // namespace swarm::allocator

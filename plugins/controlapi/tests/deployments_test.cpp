@@ -54,6 +54,61 @@ class DeploymentsTest : public ApiTest {
   const std::string port_ = "endpoint { ports { target_port: 80 published_port: 80 } }";
 };
 
+class ServiceNetworksTest : public DeploymentsTest {
+ protected:
+  static std::string Named(const std::string& name, const std::string& stack) {
+    return "annotations { name: '" + name +
+           "' labels { key: 'com.docker.stack.namespace' value: '" + stack + "' } }";
+  }
+  void AddNetwork(const std::string& id, const std::string& name, const std::string& stack) {
+    auto network = Read<pb::Network>("id: '" + id + "' spec { " + Named(name, stack) +
+                                     " ipam { configs { subnet: '10.9.0.0/24' reserved { key: "
+                                     "'printer' value: '10.9.0.9' } } } }");
+    if (name != "back")
+      (*network.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.network-of"] =
+          "back";
+    Put(network);
+  }
+  // Returns the error, or "".
+  std::string Join(const std::string& name, const std::string& stack, const std::string& network,
+                   const std::string& address = "") {
+    auto request = Read<pb::CreateServiceRequest>(
+        "spec { " + Named(name, stack) +
+        " replicated { replicas: 1 } task { container { image: 'busybox' } networks { target: '" +
+        network + "' } } }");
+    if (!address.empty())
+      request.mutable_spec()->mutable_task()->mutable_networks(0)->add_addresses(address);
+    return Call<pb::CreateServiceResponse>("CreateService", request).status().message();
+  }
+  std::string NameOfNetwork(const std::string& id) {
+    return store_.Read()->Get<pb::Network>(id)->spec().annotations().name();
+  }
+};
+
+TEST_F(ServiceNetworksTest, AFixedAddressMustBeFreeAndInTheSubnet) {
+  AddNetwork("one", "back", "shop");
+  EXPECT_EQ(Join("dns", "shop", "one", "10.9.0.2"), "");
+  for (const auto& [address, why] :
+       {std::pair("10.9.0.2", "service dns has it"), std::pair("10.9.0.1", "gateway"),
+        std::pair("10.9.0.255", "last address"), std::pair("10.9.0.9", "printer"),
+        std::pair("10.8.0.2", "outside of 10.9.0.0/24"), std::pair("::1", "not an IPv4")})
+    EXPECT_THAT(Join("web", "shop", "one", address), testing::HasSubstr(why));
+}
+
+TEST_F(ServiceNetworksTest, TheVersionThatAServiceMovesToGetsTheName) {
+  AddNetwork("one", "back", "shop");
+  AddNetwork("two", "back-new", "shop");
+  AddNetwork("foreign", "back-foreign", "bank");
+  EXPECT_EQ(Join("thief", "bank", "foreign"), "");
+  EXPECT_EQ(NameOfNetwork("one"), "back");
+  EXPECT_EQ(Join("a", "shop", "two"), "");
+  EXPECT_EQ(NameOfNetwork("one") + " " + NameOfNetwork("two"), "back-one back");
+  EXPECT_EQ(Join("b", "shop", "one"), "");
+  EXPECT_EQ(NameOfNetwork("one") + " " + NameOfNetwork("two"), "back back-two");
+  EXPECT_EQ(Join("guest", "bank", "one"), "");
+  EXPECT_THAT(Join("c", "shop", "two"), testing::HasSubstr("service guest uses it from outside"));
+}
+
 TEST_F(DeploymentsTest, LaterWritesSeeEarlierOnes) {
   EXPECT_THAT(Refusals(NewSecret("pw", "x") + NewService("web", Uses("pw"))), testing::IsEmpty());
   EXPECT_THAT(Refusals(NewService("web", Uses("pw"))),

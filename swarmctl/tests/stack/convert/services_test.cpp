@@ -38,8 +38,37 @@ TEST_F(ConvertTest, PortsCanHaveSeveralAddresses) {
   EXPECT_EQ(Spec("ports: ['0.0.0.0:80:80', '[::]:80:80']").endpoint().ports_size(), 1);
   EXPECT_EQ(AddressLabel(Spec("ports: ['127.0.0.1:80:80', '[::1]:80:80']")), "127.0.0.1");
   EXPECT_THAT(warnings_, ElementsAre(HasSubstr("open only at 127.0.0.1")));
-  EXPECT_THAT(ErrorOf(Web("ports: ['127.0.0.1:80:80', '10.0.0.1:80:81']")),
-              HasSubstr("port 80 is mapped to both 80 and 81"));
+  EXPECT_EQ(AddressLabel(Spec("ports: ['127.0.0.1:80:80', '10.0.0.1:80:81']")),
+            "80:81=10.0.0.1,80:80=127.0.0.1");
+  for (const std::string other : {"127.0.0.1:80:81", "80:81"}) {
+    EXPECT_THAT(ErrorOf(Web("ports: ['127.0.0.1:80:80', '" + other + "']")),
+                HasSubstr("port 80 is mapped to both 80 and 81"));
+  }
+}
+
+TEST_F(ConvertTest, TheKeysOfNetworksApplyOrAreRefused) {
+  const std::string fixed = "networks: {default: {ipv4_address: 10.0.0.5}}";
+  EXPECT_THAT(Spec(fixed).task().networks(0).addresses(), ElementsAre("10.0.0.5"));
+  EXPECT_TRUE(Spec("networks: {default: {use_service_name_alias: false}}")
+                  .task()
+                  .networks(0)
+                  .aliases()
+                  .empty());
+  EXPECT_EQ(Spec("expose: [80, 53/udp], external_links: [db]")
+                .task()
+                .container()
+                .labels()
+                .at("swarm.expose"),
+            "53/udp,80");
+  const std::pair<std::string, const char*> refused[] = {
+      {fixed + ", scale: 2", "several replicas"},
+      {fixed + ", deploy: {mode: global}", "a task on each node"},
+      {fixed + ", deploy: {update_config: {order: start-first}}", "use stop-first"},
+      {"networks: {default: {ipv4_address: 10.0.5}}", "not an IPv4 address"},
+      {"expose: [http]", "write a port"},
+      {"expose: [90-80]", "write a port"},
+      {"external_links: ['db:sql']", "add sql to its own aliases"}};
+  for (const auto& [keys, why] : refused) EXPECT_THAT(ErrorOf(Web(keys)), HasSubstr(why));
 }
 
 TEST_F(ConvertTest, ARangeCanLeadToOnePort) {

@@ -108,7 +108,7 @@ TEST_F(PlanTest, ABridgeBecomesAnOverlayUnlessItExists) {
   EXPECT_THAT(PlanFor(file).warnings, ElementsAre(HasSubstr("use overlay")));
   Store(file);
   state_.facts.nodes.clear();
-  EXPECT_THAT(PlanFor(file).warnings, ElementsAre(HasSubstr("stays as it is")));
+  EXPECT_THAT(PlanFor(file).networks, IsEmpty());
   EXPECT_FALSE(PlanFor(file).services.at(0).replaces_tasks);
 }
 
@@ -294,14 +294,71 @@ TEST_F(PlanTest, ObjectsOfOthersAreNotTakenOver) {
               ElementsAre(HasSubstr("config c exists with other content")));
 }
 
-TEST_F(PlanTest, ChangesOfNetworksAndVolumesAreReported) {
+TEST_F(PlanTest, TheOptionsOfAVolumeCannotChange) {
   Store(Web("volumes: ['v:/v']") + "volumes: {v: {driver_opts: {device: /a}}}");
-  const Plan plan = PlanFor(Web("volumes: ['v:/v']") + "volumes: {v: {driver_opts: {device: /b}}}" +
-                            "\nnetworks: {default: {internal: true}}");
   EXPECT_THAT(
-      plan.warnings,
-      ElementsAre(AllOf(HasSubstr("network s_default"), HasSubstr("internal: false → true")),
-                  AllOf(HasSubstr("volume s_v"), HasSubstr("driver_opts: changed device"))));
+      PlanFor(Web("volumes: ['v:/v']") + "volumes: {v: {driver_opts: {device: /b}}}").errors,
+      ElementsAre(AllOf(HasSubstr("volume s_v"), HasSubstr("driver_opts: changed device"))));
+}
+
+TEST_F(PlanTest, ANewDriverMakesANewVersionOfAConfig) {
+  Store(WithConfig("one"));
+  EXPECT_THAT(Text(WithConfig("one, template_driver: golang")), HasSubstr("config s_c-"));
+}
+
+TEST_F(PlanTest, AChangedNetworkIsCreatedAgain) {
+  const std::string closed = Web("") + "networks: {default: {internal: true}}";
+  Store(Web(""));
+  const Plan plan = PlanFor(closed);
+  EXPECT_THAT(plan.notes, testing::Contains(HasSubstr("internal: false → true")));
+  EXPECT_THAT(PlanText(plan, {}), HasSubstr("network s_default would be created again"));
+  EXPECT_TRUE(plan.services.at(0).replaces_tasks);
+
+  // The deployment was interrupted before it moved the service.
+  const auto services = state_.services;
+  Store(closed);
+  state_.services = services;
+  EXPECT_THAT(PlanFor(closed).networks, IsEmpty());
+  EXPECT_EQ(PlanFor(closed).services.at(0).spec.task().networks(0).target(),
+            state_.networks.networks(1).id());
+  EXPECT_THAT(PlanFor(closed).obsolete_networks, IsEmpty());
+  EXPECT_THAT(PlanFor(Web("")).obsolete_networks, ElementsAre(&state_.networks.networks(1)));
+
+  Store(Web("") + "networks: {default: {name: s_default, external: true}}", "other");
+  EXPECT_THAT(PlanFor(closed).errors, ElementsAre(HasSubstr("other_web uses it from outside")));
+}
+
+TEST_F(PlanTest, ANetworkIsCreatedAgainOnlyIfAFixedAddressIsInUse) {
+  const std::string subnet = "networks: {default: {ipam: {config: [{subnet: 10.9.0.0/24}]}}}";
+  const std::string fixed = Web("networks: {default: {ipv4_address: 10.9.0.3}}") + subnet;
+  EXPECT_EQ(PlanFor(fixed).networks.at(0).spec.ipam().configs(0).reserved_size(), 1);
+  Store(Web("") + subnet);
+  const std::pair address(state_.networks.networks(0).id(), std::string("10.9.0.3"));
+  state_.network_facts.holders.emplace(address, "s_web");
+  EXPECT_THAT(PlanFor(fixed).networks, IsEmpty());
+  state_.network_facts.holders.emplace(address, "");
+  EXPECT_EQ(PlanFor(fixed).networks.size(), 1U);
+}
+
+TEST_F(PlanTest, AnEnginesNetworkIsUsedIfItIsExternalOrShared) {
+  EngineNetwork& found = state_.network_facts.on_engines["proxy"].emplace_back();
+  found.node_id = "n1";
+  found.network.set_driver("bridge");
+  const std::string own = Web("") + "networks: {default: {name: proxy}}";
+  const auto driver = [this](const std::string& file) {
+    return PlanFor(file).networks.at(0).spec.driver_config().name();
+  };
+  EXPECT_EQ(driver(Web("") + "networks: {default: {name: proxy, external: true}}"), "bridge");
+  EXPECT_EQ(driver(own), "overlay");
+  found.network.add_strangers("traefik");
+  EXPECT_EQ(driver(own), "bridge");
+  Store(own);
+  state_.network_facts = {};
+  EXPECT_THAT(state_.services.services(0).spec().task().placement().constraints(),
+              ElementsAre("node.id==n1"));
+  EXPECT_EQ(PlanFor(own).services.at(0).action, Action::kNone);
+  EXPECT_THAT(PlanFor(Web("") + "networks: {default: {name: proxy, internal: true}}").errors,
+              ElementsAre(HasSubstr("a network of a Docker Engine")));
 }
 
 TEST_F(PlanTest, AGatewayThatTheManagerChoseIsNoChange) {
@@ -310,7 +367,7 @@ TEST_F(PlanTest, AGatewayThatTheManagerChoseIsNoChange) {
   Store(file);
   auto* ipam = state_.networks.mutable_networks(0)->mutable_spec()->mutable_ipam();
   ipam->mutable_configs(0)->set_gateway("10.9.0.1");
-  EXPECT_THAT(PlanFor(file).warnings, IsEmpty());
+  EXPECT_THAT(PlanFor(file).networks, IsEmpty());
 }
 
 TEST_F(PlanTest, OnlyConfigVersionsThatNoRollbackNeedsAreRemoved) {

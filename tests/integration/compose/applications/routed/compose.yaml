@@ -7,10 +7,10 @@ services:
     restart: always
     environment: [GREETING]
     networks: [proxy]
+    expose: [8000]
     labels:
       traefik.enable: "true"
       traefik.http.routers.web.rule: Host(`routed.test`)
-      traefik.http.services.web.loadbalancer.server.port: "8000"
 
 networks:
   proxy: {external: true}
