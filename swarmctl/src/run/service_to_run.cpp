@@ -9,6 +9,7 @@
 #include "convert/fields.h"
 #include "manager/resolve.h"
 #include "stacks/apply.h"
+#include "stacks/copy_calls.h"
 #include "stacks/mount_facts.h"
 #include "stacks/plan.h"
 #include "stacks/project_label.h"
@@ -52,7 +53,8 @@ Result<pb::Service> PrepareService(Invocation& run, const compose::Project& proj
   SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ConvertProject(run, project));
   KeepOnly(project.service, &stack);
   SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, stack));
-  const MountReport mounts = PlaceMounts(facts, &stack);
+  MountReport mounts = PlaceMounts(facts, &stack);
+  CheckDeliveries(run, facts, &mounts);
   for (const std::string& warning : mounts.warnings) run.Warn(warning);
   if (!mounts.errors.empty()) return Bad(Escaped(mounts.errors.front()));
   for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
@@ -64,6 +66,7 @@ Result<pb::Service> PrepareService(Invocation& run, const compose::Project& proj
   for (const std::string& warning : plan.warnings) run.Warn(warning);
   if (plan.errors.empty()) plan.errors = plan.obstacles;
   if (!plan.errors.empty()) return Bad(Escaped(plan.errors.front()));
+  SWARM_RETURN_IF_ERROR(LoadCopies(run, mounts));
   SWARM_RETURN_IF_ERROR(WriteObjects(run, &plan));
   pb::Service service;
   *service.mutable_spec() = plan.services.front().spec;

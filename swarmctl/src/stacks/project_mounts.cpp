@@ -542,6 +542,7 @@ class MountPlacer {
       mount->set_type(pb::Mount::TMPFS);
       mount->set_target(target);
       mount->set_readonly(true);
+      mount->mutable_tmpfs_options()->set_mode(0755);
     } else if (location.kind == Kind::kBind) {
       mount->set_source(location.source);
       const bool folder = path.is_missing_or_empty() || path.kind == SourceKind::kFolder;

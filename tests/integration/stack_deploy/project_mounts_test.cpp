@@ -81,26 +81,31 @@ TEST_F(StackMountsTest, ADeployersFilesAreCopiedToAnotherNode) {
   EXPECT_EQ(InTask("cd /conf && ./run && cat empty sub/key && ls none && ! touch new && echo kept "
                    "> data/row"),
             "ran\nhunter2\n");
-  EXPECT_THAT(Good(Execute(CtlWithNewGrant("viewer") + Words{"secret", "ls", "--format=json"})),
-              AllOf(HasSubstr("./conf/sub/key"), Not(HasSubstr("\"data\": \"a"))));
-  EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr("service s_app unchanged"));
+  EXPECT_THAT(Good(Execute(CtlWithNewGrant("viewer") + Words{"image", "ls", "--format=json"})),
+              Not(testing::ContainsRegex("files_digest\": *\"sha")));
+  EXPECT_THAT(Good(Execute(deploy)), HasSubstr("service s_app unchanged"));
 
   InProject("echo two > conf/sub/key && rm conf/run");
-  EXPECT_THAT(Good(Execute(deploy)), Not(HasSubstr("removed")));
+  Good(Execute(deploy));
   EXPECT_EQ(InTask("cd /conf && test ! -e run && cat sub/key data/row"), "two\nkept\n");
-  InProject("echo three > conf/sub/key");
-  const auto first_run = testing::ContainsRegex("s_conf-run.{9} ");
-  const auto first_key = testing::ContainsRegex("s_conf-sub-key.{9} ");
-  Good(Execute(deploy));
-  EXPECT_THAT(manager().GoodCtl({"secret", "ls"}), AllOf(first_run, first_key));
-  // After ten more releases, no rollback needs the first versions.
-  for (int i = 0; i < 10; ++i) {
-    manager().GoodCtl({"service", "update", "s_app", "--label-add", "n=" + std::to_string(i)});
-  }
-  Good(Execute(deploy));
-  EXPECT_THAT(manager().GoodCtl({"secret", "ls"}), AllOf(Not(first_run), Not(first_key)));
+  manager().GoodCtl({"image", "prune", "--all"});
+  manager().GoodCtl({"stack", "rollback", "s", "--wait"});
+  EXPECT_EQ(InTask("cat /conf/sub/key"), "hunter2\n");
   EXPECT_THAT(manager().Ctl({"stack", "rm", "s"}).err, HasSubstr("s_data."));
-  EXPECT_EQ(manager().GoodCtl({"secret", "ls", "-q"}), "");
+}
+
+TEST_F(StackMountsTest, AWritableCopyGetsOnlyTheChangesThatNoTaskHasMade) {
+  InProject("mkdir app && cd app && echo 1 | tee code gone mine ../db && chmod 640 code");
+  WriteProject("./app:/app, ./db:/db");
+  const Words deploy = CtlWithNewGrant("deployer") + Deploy();
+  Good(Execute(deploy));
+  EXPECT_EQ(InTask("cd /app && echo task | tee mine new /db && stat -c %a code"), "task\n640\n");
+  InProject("echo 2 > app/code && rm app/gone");
+  Good(Execute(deploy));
+  EXPECT_EQ(InTask("cd /app && test ! -e gone && cat code mine new /db"), "2\ntask\ntask\ntask\n");
+  InProject("echo 3 | tee app/code app/mine");
+  EXPECT_THAT(Execute(deploy).err, HasSubstr("the project and a task have changed ./app/mine;"));
+  EXPECT_EQ(InTask("cat /app/code"), "2\n");
 }
 
 TEST_F(StackMountsTest, RemovingWithVolumesDeletesOnlyTheStacksOwn) {
@@ -180,6 +185,21 @@ TEST_F(StackMountsTest, CommonLinesWorkAndARepeatedDeploymentChangesNothing) {
   EXPECT_EQ(InTask("touch /app/cache/f && cat /app/init.sql /init.d/init.sql /run/secrets/k"),
             "a\na\nb\n");
   InProject("echo 2 > .git/HEAD");
+  EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr("service s_app unchanged"));
+}
+
+TEST_F(StackMountsTest, ALiveMountShowsEditsAndADeploymentFollowsAReplacedFile) {
+  InProject("echo 1 > conf");
+  WriteText(project_ / "compose.yaml", R"(services:
+  app: {image: 'tool:1', command: sleep 1000, stop_grace_period: 0s, network_mode: none,
+        volumes: ['./conf:/conf:ro']})");
+  manager().GoodCtl(Deploy());
+  InProject("echo 2 > conf");
+  EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr("service s_app unchanged"));
+  EXPECT_EQ(InTask("cat /conf"), "2\n");
+  InProject("echo 3 > new && mv new conf");
+  manager().GoodCtl(Deploy());
+  EXPECT_EQ(InTask("cat /conf"), "3\n");
   EXPECT_THAT(manager().GoodCtl(Deploy()), HasSubstr("service s_app unchanged"));
 }
 

@@ -264,14 +264,6 @@ class Description {
   }
 
   std::vector<std::string> Lines() && {
-    // A read-only copy is stored as a tmpfs.
-    for (auto& [identity, change] : elements_) {
-      for (Element* side : {&change.before, &change.after}) {
-        if (side->key == "tmpfs" && copied_.contains(side->identity)) *side = Element();
-      }
-    }
-    for (const auto& [time, change] : hooks_)
-      lines_.push_back(std::string(model::ComposeKeyOf(time)) + ": " + change);
     PairMovedElements();
     for (const auto& [identity, change] : elements_) {
       if (!change.one().text.empty()) lines_.push_back(change.Line());
@@ -316,7 +308,6 @@ class Description {
   }
 
   void AddCopy(const std::string& target, const fields::Difference& difference) {
-    copied_.insert(target);
     const char* change = difference.before.empty()  ? "added"
                          : difference.after.empty() ? "removed"
                                                     : "changed";
@@ -379,7 +370,6 @@ class Description {
   }
 
   const Hints& hints_;
-  std::set<std::string> copied_;  // the targets of the copies that change
   std::vector<std::string> lines_;
   std::map<model::HookTime, std::string> hooks_;
   // The map's key is an element's Compose key and its identity, joined by a space.

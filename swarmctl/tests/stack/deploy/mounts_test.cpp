@@ -11,9 +11,13 @@
 #include <string>
 #include <vector>
 
+#include "conditions/node_report.h"
+#include "model/service.h"
 #include "rollout/equivalence.h"
+#include "rollout/rollback.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
+#include "stacks/live_mounts.h"
 #include "stacks/mount_locations.h"
 #include "stacks/project_files.h"
 #include "stacks/project_mounts.h"
@@ -26,7 +30,8 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-// The node n1 has the project in the folder "node". No node sees the folder "laptop".
+// The node n1 has the project in the folder "node". No node sees the folder "laptop". The nodes get
+// copies only as secrets, unless a test calls AllowImages.
 class ProjectMountsTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -77,8 +82,24 @@ class ProjectMountsTest : public testing::Test {
   MountReport Deploy(const std::string& folder, const std::string& services) {
     Convert(folder, services);
     MountReport report = PlaceMounts(facts_, &stack_);
-    if (report.errors.empty()) StoreServices();
+    if (!report.errors.empty()) return report;
+    StoreServices();
+    for (const auto& [path, copy] : report.uploads) {
+      const auto content = ReadCopy(At(folder + "/" + path), path, {});
+      (*facts_.copies)[rollout::DigestIn(copy.reference)] = content->digest;
+    }
     return report;
+  }
+  void AllowImages() {
+    facts_.copies.emplace();
+    for (auto& [id, node] : facts_.nodes) {
+      pb::NodeDescription* own = node.mutable_description();
+      conditions::Set(conditions::NodeFact::kExecutors, "oci", own);
+      conditions::Set(conditions::NodeFact::kFeatures, model::KnownFeatures(), own);
+    }
+  }
+  std::string CopyAt(const std::string& target, const std::string& key = "a") const {
+    return model::Of(Spec(key)).MembersOf(option::kCopy)[target];
   }
   // Docker's client leaves bind mounts as the file has them.
   void DeployWithDocker(const std::string& services) {
@@ -102,7 +123,7 @@ class ProjectMountsTest : public testing::Test {
   std::vector<std::string> Files(const std::string& key = "a") const {
     std::vector<std::string> out;
     for (const auto& use : Spec(key).task().container().secrets()) {
-      out.push_back(use.file().name() + (use.file().mode() == 0555 ? "*" : ""));
+      out.push_back(use.file().name() + ((use.file().mode() & 0100) != 0 ? "*" : ""));
     }
     return out;
   }
@@ -128,7 +149,7 @@ TEST_F(ProjectMountsTest, AFolderIsCopiedWithoutTheFilesThatOtherMountsHide) {
   Write("node/other");
   chmod(At("node/c/run").c_str(), 0700);
   std::filesystem::create_symlink("sub/a", At("node/c/link"));
-  Deploy("node", Service("a", "./c:/c/:ro, ./other:/c/own:ro, /c/cache"));
+  Deploy("node", Service("a", "./c:/c/:ro, ./other:/c/own:ro, /c/cache", "scale: 2"));
   EXPECT_THAT(Files(), ElementsAre("/c/empty", "/c/link", "/c/run*", "/c/sub/a", "/c/own"));
   EXPECT_EQ(Mount("a", 1).type(), pb::Mount::TMPFS);
   EXPECT_THAT(Constraints(), IsEmpty());
@@ -199,7 +220,9 @@ TEST_F(ProjectMountsTest, MountsChosenFromALaptopAreKeptWhenDeployingFromANode) 
   for (const char* file : {"laptop/data/.gitkeep", "laptop/f", "node/data/row", "node/f"})
     Write(file);
   const std::string file = Service("a", "./data:/data, ./f:/f");
-  EXPECT_THAT(Deploy("laptop", file).warnings, ElementsAre(HasSubstr("to the cluster read-only")));
+  ExpectRefused("./f:/f", "add :ro");
+  AllowImages();
+  EXPECT_THAT(Deploy("laptop", file).warnings, IsEmpty());
   EXPECT_EQ(Mount().source(), "s_data.c2bbd0a0");
   const pb::ServiceSpec first = Spec();
   EXPECT_THAT(Deploy("node", file).choices.at(0), HasSubstr("the copy here is not used"));
@@ -211,9 +234,7 @@ TEST_F(ProjectMountsTest, MountsChosenFromALaptopAreKeptWhenDeployingFromANode) 
 TEST_F(ProjectMountsTest, AnEmptyReadOnlyFolderIsCopiedOnceItHasFiles) {
   EXPECT_THAT(Deploy("laptop", Service("a", "./c:/c:ro")).warnings,
               ElementsAre(HasSubstr("does not exist")));
-  const pb::ServiceSpec first = Spec();
-  Deploy("node", Service("a", "./c:/c:ro"));
-  EXPECT_TRUE(rollout::SameMeaning(first, Spec()));
+  EXPECT_EQ(Mount().type(), pb::Mount::TMPFS);
   Write("laptop/c/f");
   Deploy("laptop", Service("a", "./c:/c:ro"));
   EXPECT_THAT(Files(), ElementsAre("/c/f"));
@@ -295,21 +316,24 @@ TEST_F(ProjectMountsTest, AWholeProjectIsCopiedWithoutGit) {
   const MountReport report = Deploy("laptop", Service("a", ".:/w:ro"));
   EXPECT_THAT(Files(), ElementsAre("/w/key", "/w/page"));
   EXPECT_THAT(report.choices, ElementsAre(HasSubstr("without .git")));
-  EXPECT_THAT(report.warnings, ElementsAre(HasSubstr("./key is private")));
+  EXPECT_EQ(Spec().task().container().secrets(0).file().mode(), 0400);
+  EXPECT_EQ(Spec().task().container().secrets(1).file().mode(), 0444);
 }
 
 TEST_F(ProjectMountsTest, AFileAddedLaterReplacesTheVolume) {
+  AllowImages();
   const std::string file = Service("a", "./init.sql:/init.sql");
   Deploy("laptop", file);
   Write("laptop/init.sql");
   Deploy("laptop", file);
-  EXPECT_THAT(Files(), ElementsAre("/init.sql"));
+  EXPECT_EQ(Mount().volume_options().subpath(), "init.sql");
+  EXPECT_NE(CopyAt("/init.sql"), "");
 }
 
 TEST_F(ProjectMountsTest, WritersWithoutALabelKeepAFolderFromBeingCopied) {
   for (const char* file : {"node/certs/f", "node-shared/f", "node/conf/f"}) Write(file);
   DeployWithDocker(Service("renewer", "./certs:/c") + Service("tool", root_ + ":/all"));
-  Deploy("node", Service("a", "./certs:/c:ro, ../node-shared:/s:ro, ./conf:/conf:ro") +
+  Deploy("node", Service("a", "./certs:/c:ro, ../node-shared:/s:ro, ./conf:/conf:ro", "scale: 2") +
                      Service("b", At("node-shared:/s")));
   EXPECT_THAT(Files(), ElementsAre("/conf/f"));
 }
@@ -329,6 +353,136 @@ TEST_F(ProjectMountsTest, PathsOfOtherFilesAreShownRelativeToTheProject) {
              "  a: {extends: {file: ../base.yaml, service: base}}\ninclude: [sub/base.yaml]")
           .choices,
       ElementsAre(HasSubstr("mount ../data of s_a"), HasSubstr("mount ./sub/data of s_base")));
+}
+
+TEST_F(ProjectMountsTest, OnItsNodeOnlyIndependentServicesGetCopies) {
+  AllowImages();
+  for (const char* file : {"node/conf/f", "node/certs/f"}) Write(file);
+  const std::string file = Service("a", "./conf:/conf:ro") +
+                           Service("b", "./conf:/conf:ro, ./none:/none:ro", "scale: 2") +
+                           Service("c", "./certs:/certs:ro", "scale: 2") +
+                           Service("renewer", "./certs:/certs", "profiles: [tools]");
+  Deploy("node", file);
+  EXPECT_EQ(Mount().source(), At("node/conf"));
+  EXPECT_THAT(CopyAt("/conf", "b"), testing::StartsWith("s_files:"));
+  EXPECT_THAT(Constraints("b"), IsEmpty());
+  EXPECT_EQ(Mount("c").source(), At("node/certs"));
+  rollout::ServiceStep step;
+  step.spec = Spec();
+  EXPECT_THAT(FilesThatStay({step}), ElementsAre(HasSubstr("s_a: ./conf is a live mount")));
+}
+
+TEST_F(ProjectMountsTest, OnAnotherNodeThanTheProjectsFilesAreCopied) {
+  AllowImages();
+  Write("node/conf/f");
+  AddLeftoverVolume("s_db", "n2");
+  Deploy("node", Service("a", "./conf:/conf:ro"));
+  EXPECT_NE(CopyAt("/conf"), "");
+  EXPECT_THAT(Constraints(), IsEmpty());
+}
+
+TEST_F(ProjectMountsTest, ALaptopReplacesALiveFolderUnlessItMayHoldData) {
+  AllowImages();
+  for (const char* file :
+       {"node/conf/f", "node/certs/f", "node/old/f", "laptop/conf/f", "laptop/old/f"})
+    Write(file);
+  const std::string file = Service("a", "./conf:/conf:ro, ./certs:/certs:ro, ./old:/old:ro");
+  Deploy("node", file);
+  AddLeftoverVolume(At("node/old"), "n1");
+  Deploy("laptop", file);
+  EXPECT_NE(CopyAt("/conf"), "");
+  EXPECT_EQ(Mount("a", 1).source(), At("node/certs"));
+  EXPECT_EQ(Mount("a", 2).source(), At("node/old"));
+}
+
+TEST_F(ProjectMountsTest, OnlyContentsAndModesMakeANewCopy) {
+  AllowImages();
+  for (const char* file : {"laptop/c/f", "ci/c/f", "ci/c/.git/HEAD"}) Write(file);
+  const std::string file = Service("a", "./c:/c:ro");
+  EXPECT_EQ(Deploy("laptop", file).uploads.size(), 1U);
+  EXPECT_THAT(Deploy("ci", file).uploads, IsEmpty());
+  chmod(At("ci/c/f").c_str(), 0600);
+  EXPECT_EQ(Deploy("ci", file).uploads.size(), 1U);
+  // The cluster has lost it.
+  facts_.copies->clear();
+  EXPECT_EQ(Deploy("ci", file).uploads.size(), 1U);
+  Write("laptop/c/.wh.f");
+  ExpectRefused("./c:/c:ro", "images reserve");
+}
+
+TEST_F(ProjectMountsTest, ASmallCopyStillReachesADockerEngine) {
+  AllowImages();
+  facts_.nodes["n2"].mutable_description()->clear_engine();
+  Write("laptop/small");
+  Write("laptop/large", std::string(kMaxShippedFileBytes + 1, 'x'));
+  Deploy("laptop", Service("a", "./small:/small:ro, ./large:/large:ro"));
+  EXPECT_THAT(Files(), ElementsAre("/small"));
+  EXPECT_NE(CopyAt("/large"), "");
+}
+
+TEST_F(ProjectMountsTest, ACopiedVolumeOutlivesTheCheckoutAndTheStack) {
+  AllowImages();
+  Write("laptop/data/sub/f");
+  const std::string file = data_ + Service("b", "./data/sub:/sub:ro");
+  EXPECT_EQ(Deploy("laptop", file).deliveries.at(0).files.size(), 2U);
+  EXPECT_EQ(Mount("b").source(), Mount().source());
+  EXPECT_EQ(Mount("b").volume_options().subpath(), "sub");
+  const pb::ServiceSpec first = Spec();
+  const pb::ServiceSpec reader = Spec("b");
+  EXPECT_THAT(Deploy("ci", file).deliveries, IsEmpty());
+  EXPECT_TRUE(rollout::SameMeaning(first, Spec()) && rollout::SameMeaning(reader, Spec("b")));
+  AddLeftoverVolume(Mount().source(), "n1");
+  facts_.services.clear();
+  Write("node/data/g");
+  EXPECT_EQ(Deploy("node", data_).deliveries.at(0).volume,
+            first.task().container().mounts(0).source());
+}
+
+TEST_F(ProjectMountsTest, AVolumeThatBeganEmptyNeverGetsALaptopsData) {
+  AllowImages();
+  Deploy("laptop", data_);
+  Write("laptop/data/PG_VERSION");
+  EXPECT_THAT(Deploy("laptop", data_).uploads, IsEmpty());
+  EXPECT_EQ(CopyAt("/data"), "");
+}
+
+TEST(DeliveryTest, OnlyDifferentChangesOfOneFileConflict) {
+  using volumes::CopiedFile;
+  const auto file = [](const char* content, std::uint32_t mode = 0644, const char* path = "d/f") {
+    return CopiedFile{path, S_IFREG | mode, content};
+  };
+  const CopiedFile folder{"d", S_IFDIR | 0755, ""};
+  const auto conflicts = [](const volumes::CopiedFiles& before, const volumes::CopiedFiles& project,
+                            const volumes::CopiedFiles& volume) {
+    return volumes::ConflictsOf(volumes::ChangesBetween(before, project), volume).size();
+  };
+  const volumes::CopiedFiles one = {folder, file("1")};
+  const volumes::CopiedFiles two = {folder, file("2")};
+  EXPECT_EQ(conflicts(one, two, one), 0U);
+  EXPECT_EQ(conflicts(one, one, two), 0U);
+  EXPECT_EQ(conflicts(one, two, two), 0U);
+  EXPECT_EQ(conflicts(one, two, {folder, file("1", 0600)}), 0U);
+  EXPECT_EQ(conflicts(one, {folder, file("1", 0755)}, two), 0U);
+  EXPECT_EQ(conflicts({}, one, {}), 0U);
+  EXPECT_EQ(conflicts(one, two, {folder, file("3")}), 1U);
+  EXPECT_EQ(conflicts(one, two, {folder}), 1U) << "a task has deleted it";
+  EXPECT_EQ(conflicts(one, {folder}, two), 1U) << "the project has deleted it";
+  EXPECT_EQ(conflicts({folder}, one, two), 1U) << "both have added it";
+  EXPECT_EQ(conflicts({folder}, one, {{"d", S_IFLNK | 0777, "/etc"}}), 1U);
+}
+
+TEST(LiveMountTest, AMountFollowsItsFileAndNotItsPath) {
+  const std::string own = "1 0 8:1 / / rw\n2 1 8:2 /@home /home rw\n";
+  const auto replaced = [&own](const std::string& mount, const char* source = "/home/a b/conf") {
+    return IsSourceReplaced("7 6 0:9 / / rw\n8 7 " + mount + " rw\n", own, source, "/c");
+  };
+  EXPECT_FALSE(replaced(R"(8:2 /@home/a\040b/conf /c)"));
+  EXPECT_FALSE(replaced("8:1 /srv /c", "/srv"));
+  EXPECT_FALSE(replaced("8:2 /@home /c", "/home"));
+  EXPECT_TRUE(replaced(R"(8:2 /@home/a\040b/conf//deleted /c)"));
+  EXPECT_TRUE(replaced(R"(8:2 /@home/a\040b/conf//deleted /behind/a/link)"));
+  EXPECT_TRUE(replaced("8:2 /@home/moved/conf /c"));
+  EXPECT_FALSE(IsSourceReplaced("", own, "/srv", "/c")) << "the task has ended";
 }
 
 TEST_F(ProjectMountsTest, EveryPathHasAValidName) {
