@@ -23,7 +23,8 @@ add_dependencies(swarm-container swarm-logs)
 
 swarm_add_test(executor_oci_test LABEL unit TSAN CASES */ExecutorSuite.*
   SOURCES tests/conformance_test.cpp tests/faults_test.cpp tests/fields_test.cpp tests/mounts_test.cpp
-          tests/setup_test.cpp tests/spec_fields_test.cpp tests/confinement_test.cpp
+          tests/setup_test.cpp tests/spec_fields_test.cpp tests/confinement_test.cpp tests/container_keys_test.cpp
+          helper/relabel.cpp
   LINK executor_oci_lib swarm_executor_conformance swarm_core_internal swarm_fakes
        swarm_supervisor_rig swarm_test_support swarm_spec_fields swarm_volume_client)
 swarm_with_debians_kernel(executor_oci_test "DebiansKernel/*")

@@ -82,14 +82,14 @@ configs: {c: {file: file}}
   test::FieldPaths handled;
   for (const auto& [key, service] : stack->services) handled.merge(test::FieldsSetIn(service.spec));
   const char* by_deployment = "the deployment sets it";
-  const char* reported = "its key is reported as being without effect";
+  const char* refused = "its key is refused";
   auto left_out = kFieldsNoClientWrites;
   left_out.insert({{"task.force_update", by_deployment},
                    {"task.container.pull_options", by_deployment},
                    {"task.container.secrets.secret_id", by_deployment},
                    {"task.container.configs.config_id", by_deployment},
-                   {"task.container.configs.runtime", reported},
-                   {"task.container.privileges.credential_spec", reported},
+                   {"task.container.configs.runtime", refused},
+                   {"task.container.privileges.credential_spec", refused},
                    {"task.container.mounts.consistency", "Linux has no such setting"}});
   EXPECT_TRUE(test::CoversEveryField(handled, left_out));
 }

@@ -397,12 +397,6 @@ Result<std::unique_ptr<Controller>> Worker::MakeController(const Entry& entry, p
   }
   SWARM_ASSIGN_OR_RETURN(Executor * executor,
                          FindExecutor(parts_.executors, entry.executor, entry.status.state()));
-  // A manager that is a Docker Engine, or of an earlier release, assigns any task.
-  for (const model::Feature& feature : model::Of(*task).Features()) {
-    if (entry.status.state() > pb::ASSIGNED || feature.option->WorksWith(entry.executor)) continue;
-    return Status(Code::kUnimplemented, fmt::format("label {}: the executor {} would ignore it",
-                                                    feature.label, entry.executor));
-  }
   SWARM_RETURN_IF_ERROR(Localize(entry, task));
   return executor->NewController(
       *task, std::make_shared<TaskDependencies>(parts_.dependencies, *task, entry.data, node_));

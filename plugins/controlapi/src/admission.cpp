@@ -3,7 +3,9 @@
 #include "admission/advisor.h"
 #include "admission/client.h"
 #include "admission/review.h"
+#include "conditions/node_report.h"
 #include "errors.h"
+#include "model/service.h"
 #include "privileges/grant.h"
 #include "swarm/known_labels.h"
 #include "swarm/plugin.h"
@@ -11,16 +13,25 @@
 namespace swarm::controlapi {
 namespace {
 
+// Returns the executor that the service names, or else the default executor of some node.
+std::string ExecutorOfTasks(const ServiceRequest& request) {
+  std::string out(model::Of(request.spec).Value(option::kExecutor));
+  if (out.empty() && request.objects != nullptr) {
+    (void)request.objects->ForEach<pb::Node>(By::All(), [&out](const pb::Node& node) {
+      out = conditions::DefaultExecutorOf(node.description());
+      return out != "oci" && out != "docker";
+    });
+  }
+  return out == "docker" ? out : "oci";
+}
+
 Status RefusePrivileges(const ServiceRequest& request) {
   auto asked = privileges::NewlyAskedBy(request.spec, request.stored, request.objects);
   if (!asked.ok()) return asked.status();
   std::erase_if(*asked, [](const auto& one) { return !privileges::IsBeyondSwarm(one.kind); });
   if (asked->empty()) return Status::Ok();
-  return privileges::Refusal(
-      request.spec.annotations().name(), *asked,
-      "this manager has no plugin that permits it; add `{use: admission-policy, rules: [RULE]}` "
-      "after `{use: defaults}` under plugins.components in the YAML file of each manager, and "
-      "restart swarmd");
+  return privileges::RefusalWithSettings(request.spec.annotations().name(), *asked,
+                                         ExecutorOfTasks(request));
 }
 
 }  // namespace

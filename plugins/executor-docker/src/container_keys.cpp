@@ -128,8 +128,9 @@ Status AddContainerKeys(const pb::Task& task, engine::ApiVersion api, json* body
 
 void DescribeOffers(const json& info, engine::ApiVersion api, pb::NodeDescription* out) {
   const std::string runtime(privileges::kOffersRuntime);
+  std::vector<std::string> offers = {std::string(privileges::kOffersExecutor) + "docker"};
   // An engine looks for the shim of such a name without any configuration.
-  std::vector<std::string> offers = {runtime + "io.containerd.*"};
+  offers.push_back(runtime + "io.containerd.*");
   if (const json& runtimes = At(info, "Runtimes"); runtimes.is_object()) {
     for (const auto& [name, unused] : runtimes.items()) {
       if (!name.starts_with("io.containerd.")) offers.push_back(runtime + name);

@@ -3,6 +3,7 @@
 
 #include "controller_fixture.h"
 #include "create_body.h"
+#include "model/options.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -52,6 +53,28 @@ TEST(AllowanceTest, IsSeenInTheNodesLabels) {
   EXPECT_EQ(node.engine().labels().at("swarm.allow.by"), "device:/dev/tty*,gpus");
   EXPECT_EQ(node.engine().labels().at("swarm.allow.device"), "true");
   EXPECT_EQ(node.engine().labels().at("swarm.allow.gpus"), "true");
+}
+
+TEST(AllowanceTest, ContainerKeysAreTranslatedIntoTheHostConfig) {
+  pb::Task task = TaskWithLabel("swarm.gpus", "1");
+  for (const auto& [member, value] : {std::pair("pid", "host"),
+                                      {"cpuset", "0-1"},
+                                      {"runtime", "runsc"},
+                                      {"cdi_devices", "example.com/dev=a"},
+                                      {"gpu_capabilities", "video"},
+                                      {"blkio_config.device_read_iops./dev/sda", "5"},
+                                      {"selinux./data", "Z"}}) {
+    option::kContainerKey.Set(task.mutable_service_annotations()->mutable_labels(), value, member);
+  }
+  pb::Mount& mount = *task.mutable_spec()->mutable_container()->add_mounts();
+  mount.set_source("/srv/data");
+  mount.set_target("/data/");
+  EXPECT_EQ(CreateBody(task, {}).value()["HostConfig"], json::parse(R"({
+      "PidMode": "host", "CpusetCpus": "0-1", "Runtime": "runsc", "Mounts": [],
+      "Binds": ["/srv/data:/data/:rw,Z"], "BlkioDeviceReadIOps": [{"Path": "/dev/sda", "Rate": 5}],
+      "DeviceRequests": [{"Driver": "", "Count": 1, "Capabilities": [["gpu", "video"]]},
+                         {"Driver": "cdi", "DeviceIDs": ["example.com/dev=a"]}]})"));
+  EXPECT_FALSE(CreateBody(TaskWithLabel("swarm.container.umask", "027"), {}).ok());
 }
 
 TEST(AllowanceTest, PrivilegesAreTranslatedIntoTheHostConfig) {

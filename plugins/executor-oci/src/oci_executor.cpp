@@ -116,8 +116,9 @@ void OciExecutor::AddToDescription(pb::NodeDescription* description) const {
     plugin->set_name(name);
   }
   host_->allowance.Describe(description);
-  std::string offers = fmt::format("{},{},{}", privileges::kOffersAnnotations,
-                                   privileges::kOffersCdi, privileges::kOffersUmask);
+  std::string offers =
+      fmt::format("{}oci,{},{},{}", privileges::kOffersExecutor, privileges::kOffersAnnotations,
+                  privileges::kOffersCdi, privileges::kOffersUmask);
   for (const auto& [name, path] : host_->runtimes)
     offers += fmt::format(",{}{}", privileges::kOffersRuntime, name);
   conditions::Set(conditions::NodeFact::kOwnOffers, offers, description);

@@ -75,10 +75,8 @@ TEST_F(ContainerSetupTest, RefusesWithTheReason) {
   expect("cannot connect a container to network \"shop\"; add `network: {use: overlay}`");
   task_.mutable_endpoint()->add_ports()->set_publish_mode(pb::PortConfig::HOST);
   expect("cannot publish a container's ports");
-  container().mutable_privileges()->mutable_selinux_context()->set_type("t");
-  expect("an SELinux context");
   (*container().mutable_labels())["swarm.gpus"] = "all";
-  expect("NVIDIA's GPUs");
+  expect("does not allow tasks to have gpus");
   container().set_dir("relative");
   expect("must be an absolute path");
   container().mutable_privileges()->mutable_seccomp()->set_mode(

@@ -35,7 +35,7 @@ TEST(SpecFieldsTest, EachIsAppliedRefusedReportedOrLeftOut) {
        {"task.container.labels", "only the labels swarm.* have an effect"},
        {"task.container.isolation", "`process` is the default, and `hyperv` is refused"},
        {"task.container.privileges.apparmor", "it has an effect only with AppArmor"},
-       {"task.container.privileges.selinux_context.disable", "no label is applied"},
+       {"task.container.privileges.selinux_context", "it has an effect only with SELinux"},
        {"task.container.mounts.bind_options.readonlyforcerecursive", "that is the default"}}));
 }
 

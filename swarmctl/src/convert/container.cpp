@@ -24,10 +24,9 @@ Status ConvertCommand(Conversion& all, ServiceDraft& service) {
   // An empty `entrypoint` clears the image's entrypoint, but an empty field in the spec would keep
   // it. So make `command` the entrypoint.
   if (entrypoint && out.command().empty()) out.mutable_command()->Swap(out.mutable_args());
-  if ((entrypoint || command) && out.command().empty() && out.args().empty()) {
-    all.Warn(entrypoint ? entrypoint : command,
-             service.Path(entrypoint ? "entrypoint" : "command") +
-                 " is empty, so the image's default applies; name the program under entrypoint");
+  if (entrypoint && out.command().empty()) {
+    return entrypoint.Error(service.Path("entrypoint") +
+                            " is empty, and needs a command; add the image's command as `command`");
   }
   return Status::Ok();
 }

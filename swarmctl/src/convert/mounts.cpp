@@ -103,7 +103,9 @@ pb::Mount* AddImpliedMount(pb::Mount::Type type, const std::string& target,
 }
 
 void AddImpliedMounts(const Fields& service, pb::ContainerSpec* out) {
-  if (const std::int64_t bytes = service["shm_size"].size(); bytes > 0) {
+  // As in Compose, these containers have the node's /dev/shm, or none.
+  const bool own_memory = service["ipc"].text() != "host" && service["ipc"].text() != "none";
+  if (const std::int64_t bytes = service["shm_size"].size(); bytes > 0 && own_memory) {
     pb::Mount* mount = AddImpliedMount(pb::Mount::TMPFS, "/dev/shm", out);
     if (mount != nullptr) mount->mutable_tmpfs_options()->set_size_bytes(bytes);
   }

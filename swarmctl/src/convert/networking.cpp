@@ -98,37 +98,34 @@ Status ConvertNetworkMode(Conversion& all, const Fields& mode, ServiceDraft& ser
   return Status::Ok();
 }
 
-// Drops ::1 if 127.0.0.1 is listed too. Overlay networks refuse a task with a port at ::1, and
-// clients of `localhost` also try 127.0.0.1.
-bool DropSecondLoopback(std::vector<std::string>* addresses) {
-  return std::ranges::count(*addresses, "127.0.0.1") > 0 && std::erase(*addresses, "::1") > 0;
+// Whether a program on the node's own network can be reached as this entry of `ports` says.
+bool IsPublishedAsItIs(const config::Node& item) {
+  const Fields port(item);
+  const std::string& address = port["host_ip"].text();
+  return (!port["published"] || port["published"].text() == port["target"].text()) &&
+         (address.empty() || address == "0.0.0.0" || address == "::");
 }
 
 Status ConvertPorts(Conversion& all, ServiceDraft& service) {
   const Fields given = service.fields["ports"];
   if (given.items().empty()) return Status::Ok();
-  if (service.fields["network_mode"].text() == "host") {
-    all.Warn(
-        given,
-        service.Path("ports") +
-            " has no effect with network_mode: host, where the program listens on the node itself");
-    return Status::Ok();
+  const std::string& mode = service.fields["network_mode"].text();
+  if (mode == "host" && !std::ranges::all_of(given.items(), IsPublishedAsItIs)) {
+    all.Warn(given, service.Path("ports") +
+                        ": as in Compose, network_mode: host lets the program choose its ports "
+                        "and addresses on the node itself");
   }
-  if (service.fields["network_mode"].text() == "none") {
-    all.Warn(given, service.Path("ports") + " has no effect with network_mode: none");
-    return Status::Ok();
-  }
+  // Compose publishes nothing in these modes either.
+  if (mode == "host" || mode == "none") return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(auto ports, ToPorts(given, all.ports));
   all.ports += ports.size();
-  bool dropped = false;
-  for (auto& one : ports) {
-    dropped |= DropSecondLoopback(&one.addresses);
+  for (const auto& one : ports) {
+    if (one.addresses.size() > 1 && std::ranges::contains(one.addresses, "::1")) {
+      return given.Error(service.Path("ports") +
+                         ": the kernel forwards nothing from ::1; remove that entry, because "
+                         "clients of localhost also try 127.0.0.1");
+    }
     *service.out.spec.mutable_endpoint()->add_ports() = one.port;
-  }
-  if (dropped) {
-    all.Warn(given, service.Path("ports") +
-                        ": a port at both 127.0.0.1 and ::1 is open only at 127.0.0.1, because the "
-                        "kernel forwards nothing from ::1");
   }
   const std::string addresses = privileges::FormatAddresses(ports);
   if (!addresses.empty()) option::kPublishAddress.Set(service.labels(), addresses);

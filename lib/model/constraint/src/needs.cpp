@@ -100,7 +100,11 @@ const model::Feature* ExecutorNeed::IgnoredOn(const pb::Node& node) const {
   const pb::NodeDescription& own = node.description();
   // The administrator of a Docker Engine can give it any label.
   if (peers::IsDockerEngine(own)) return &features_.front();
-  const std::string_view executor = name_.empty() ? conditions::DefaultExecutorOf(own) : name_;
+  std::string executor(name_.empty() ? conditions::DefaultExecutorOf(own) : name_);
+  if (const auto offers = conditions::OffersOf(own, name_);
+      offers && !offers->empty() && offers->front().starts_with(privileges::kOffersExecutor)) {
+    executor = offers->front().substr(privileges::kOffersExecutor.size());
+  }
   auto known = std::views::split(conditions::ValueOf(own, conditions::NodeFact::kFeatures), ',');
   for (const model::Feature& feature : features_) {
     const auto is_it = [&](auto key) { return std::string_view(key) == feature.option->key; };

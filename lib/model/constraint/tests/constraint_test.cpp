@@ -298,6 +298,15 @@ TEST(ExecutorNeedTest, AFeatureNeedsANodeThatReportsItAndAnExecutorThatActsOnIt)
   option::kExecutor.Set(spec.mutable_container()->mutable_labels(), "process");
   EXPECT_EQ(lack(), Lack::kExecutor);
   EXPECT_TRUE(ExecutorNeed(spec, nullptr).Advice(Lack::kExecutor).contains("use oci or docker"));
+
+  option::kExecutor.Set(spec.mutable_container()->mutable_labels(), "sandbox");
+  labels["swarm.executors"] = "oci,sandbox";
+  labels["swarm.offers.sandbox"] = "executor:oci,runtime:runsc";
+  EXPECT_EQ(lack(), Lack::kNone) << "the executor oci under another name";
+  option::kContainerKey.Set(spec.mutable_container()->mutable_labels(), "runsc", "runtime");
+  EXPECT_EQ(lack(), Lack::kNone);
+  option::kContainerKey.Set(spec.mutable_container()->mutable_labels(), "kata", "runtime");
+  EXPECT_EQ(lack(), Lack::kExecutor);
 }
 
 TEST(ExecutorNeedTest, ADomainNeedsSwarmd) {

@@ -1,5 +1,7 @@
 #include "privileges/grant.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -143,6 +145,23 @@ Status RefusalWithRule(std::string_view service, const std::vector<Asked>& missi
   return {Code::kPermissionDenied,
           DenialText(noun, service, missing, why) + "; a rule that permits it: \"" + rule +
               "allow=" + ListOf(missing) + "\"" + HintForNodes(noun, missing)};
+}
+
+Status RefusalWithSettings(std::string_view service, const std::vector<Asked>& missing,
+                           std::string_view executor) {
+  std::string quoted;
+  for (const Asked& one : missing)
+    quoted += (quoted.empty() ? "\"" : ", \"") + one.ToString() + '"';
+  return {
+      Code::kPermissionDenied,
+      fmt::format("{}\nhint: to permit it, add this line to /etc/swarmd/swarmd.yaml on the "
+                  "managers and on the nodes that will run it, or merge it with the file's own "
+                  "`plugins`. Then run `systemctl restart swarmd` there, which stops no task\n"
+                  "hint: plugins: {{components: [{{use: defaults}}, {{use: admission-policy, "
+                  "rules: [\"service={} allow={}\"]}}], executor: [{{use: defaults}}, {{use: "
+                  "{}, allow: [{}]}}]}}",
+                  DenialText("service", service, missing, "it would open the node to the service"),
+                  service, ListOf(missing), executor, quoted)};
 }
 
 Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why,

@@ -186,6 +186,13 @@ Status CheckAsksForNothing(const pb::Task& task, bool networked) {
                                       ": this executor cannot do that; run the task with the "
                                       "docker executor"};
   }
+  // A manager that is a Docker Engine, or of an earlier release, assigns any task.
+  for (const model::Feature& feature : model::Of(task).Features()) {
+    if (feature.option->WorksWith("process")) continue;
+    return {Code::kUnimplemented, "label " + feature.label +
+                                      ": this executor would ignore it; run the task with the "
+                                      "executor oci or docker"};
+  }
   return {};
 }
 

@@ -53,7 +53,7 @@ TEST_F(ConvertTest, NetworkModesThatNameNoNetwork) {
   const pb::ServiceSpec none = Spec("network_mode: none, ports: [80]");
   EXPECT_EQ(none.task().container().labels().at("swarm.network-mode"), "none");
   EXPECT_EQ(none.task().networks_size() + none.endpoint().ports_size(), 0);
-  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("ports has no effect")));
+  EXPECT_THAT(warnings_, testing::IsEmpty());
 }
 
 TEST_F(ConvertTest, ADotInANetworksNameBecomesAHyphen) {

@@ -16,8 +16,7 @@ TEST_F(ConvertTest, AnEmptyEntrypointOverridesTheImagesEntrypoint) {
   const auto container = Container("entrypoint: [], command: run it");
   EXPECT_THAT(container.command(), ElementsAre("run", "it"));
   EXPECT_THAT(container.args(), IsEmpty());
-  Container("entrypoint: ''");
-  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("entrypoint is empty")));
+  EXPECT_THAT(ErrorOf(Web("entrypoint: ''")), HasSubstr("entrypoint is empty"));
 }
 
 TEST_F(ConvertTest, PortsWithAnAddressAreOpenThereOnly) {
@@ -36,8 +35,7 @@ TEST_F(ConvertTest, PortsCanHaveSeveralAddresses) {
   ASSERT_EQ(spec.endpoint().ports_size(), 4);
   EXPECT_EQ(spec.endpoint().ports(1).publish_mode(), pb::PortConfig::INGRESS);
   EXPECT_EQ(Spec("ports: ['0.0.0.0:80:80', '[::]:80:80']").endpoint().ports_size(), 1);
-  EXPECT_EQ(AddressLabel(Spec("ports: ['127.0.0.1:80:80', '[::1]:80:80']")), "127.0.0.1");
-  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("open only at 127.0.0.1")));
+  EXPECT_THAT(ErrorOf(Web("ports: ['127.0.0.1:80:80', '[::1]:80:80']")), HasSubstr("from ::1"));
   EXPECT_EQ(AddressLabel(Spec("ports: ['127.0.0.1:80:80', '10.0.0.1:80:81']")),
             "80:81=10.0.0.1,80:80=127.0.0.1");
   for (const std::string other : {"127.0.0.1:80:81", "80:81"}) {
@@ -87,7 +85,9 @@ TEST_F(ConvertTest, ANetworkModeIsAppliedOrRefused) {
   EXPECT_EQ(spec.task().networks(0).target(), "host");
   EXPECT_THAT(spec.task().networks(0).aliases(), IsEmpty());
   EXPECT_EQ(spec.endpoint().ports_size(), 0);
-  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("ports has no effect")));
+  EXPECT_THAT(warnings_, IsEmpty());
+  Convert(Web("network_mode: host, ports: ['8080:80']"));
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("as in Compose")));
   ASSERT_EQ(stack.networks.size(), 1U);
   EXPECT_TRUE(stack.networks.begin()->second.external);
   EXPECT_EQ(Spec("network_mode: bridge").task().networks(0).target(), "bridge");
@@ -95,7 +95,7 @@ TEST_F(ConvertTest, ANetworkModeIsAppliedOrRefused) {
               HasSubstr("cannot be combined"));
 }
 
-TEST_F(ConvertTest, SecurityOptionsAreAppliedOrReported) {
+TEST_F(ConvertTest, SecurityOptionsAreAppliedOrRefused) {
   files_["/stack/calls.json"] = "{}";
   const auto privileges = Container(
                               "security_opt: ['no-new-privileges:true', 'seccomp:calls.json', "
@@ -104,7 +104,8 @@ TEST_F(ConvertTest, SecurityOptionsAreAppliedOrReported) {
   EXPECT_TRUE(privileges.no_new_privileges());
   EXPECT_EQ(privileges.seccomp().profile(), "{}");
   EXPECT_EQ(privileges.selinux_context().level(), "s0:c1");
-  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("apparmor=mine has no effect")));
+  EXPECT_THAT(warnings_, IsEmpty());
+  EXPECT_THAT(ErrorOf(Web("security_opt: [label=nested]")), HasSubstr("cannot work in a swarm"));
   EXPECT_FALSE(
       Container("security_opt: [no-new-privileges=false]").privileges().no_new_privileges());
   EXPECT_THAT(ErrorOf(Web("security_opt: [seccomp=gone.json]")), HasSubstr("/stack/gone.json"));

@@ -76,6 +76,8 @@ struct ContainerKeys {
 
 // What only some executors can do, depending on the machine's programs.
 inline constexpr std::string_view kOffersRuntime = "runtime:";  // followed by a name
+// An executor may run under any name, so its first offer says what it is: "oci" or "docker".
+inline constexpr std::string_view kOffersExecutor = "executor:";
 inline constexpr std::string_view kOffersUmask = "umask";
 inline constexpr std::string_view kOffersAnnotations = "annotations";
 inline constexpr std::string_view kOffersCdi = "cdi";

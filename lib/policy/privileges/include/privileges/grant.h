@@ -111,6 +111,9 @@ Result<std::vector<Asked>> NewlyAskedBy(const pb::ServiceSpec& spec, const pb::S
 // plugin admission-policy that would permit them. That rule names `grant`, if there is one.
 Status RefusalWithRule(std::string_view service, const std::vector<Asked>& missing,
                        std::string_view why, std::string_view grant, std::string_view noun);
+// The same for a cluster without that plugin. The message has all the YAML that a node needs.
+Status RefusalWithSettings(std::string_view service, const std::vector<Asked>& missing,
+                           std::string_view executor);
 // Works like RefusalWithRule, but for a deployer's `grant` it names a command instead of a rule.
 Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why,
                std::string_view grant = "", std::string_view noun = "service");
