@@ -254,6 +254,31 @@ secrets: {key: {file: key}}
   EXPECT_EQ(manager().GoodCtl({"secret", "ls", "-q"}), "");
 }
 
+TEST_F(StackMountsTest, HooksRunInTheTaskAndASidecarSeesItsAnonymousVolume) {
+  const auto deploy = [this](const std::string& version) {
+    WriteText(project_ / "compose.yaml", R"(services:
+  app:
+    image: tool:1
+    command: [sleep, '1000']
+    stop_grace_period: 0s
+    volumes_from: ['db:ro']
+  db:
+    image: tool:1
+    command: [sleep, '1000']
+    stop_grace_period: 0s
+    volumes: [/data]
+    healthcheck: {test: 'test -e /tmp/ready', interval: 1h, start_period: 1m, start_interval: 100ms}
+    post_start: [{command: [sh, -c, 'echo start $$V >> /data/log; mkdir -p /tmp; touch /tmp/ready']}]
+    pre_stop: [{command: [sh, -c, 'echo stop $$V >> /data/log']}]
+    environment: {V: )" + version + "}\n");
+    return manager().Ctl(Deploy());
+  };
+  Good(deploy("1"));
+  Good(deploy("2"));
+  EXPECT_EQ(InTask("cat /data/log; touch /data/x 2>&- || echo read-only"),
+            "start 1\nstop 1\nstart 2\nread-only\n");
+}
+
 TEST_F(StackMountsTest, PreStartStepsPrepareTheVolumeAndAFailedStepKeepsTheOldTask) {
   const auto deploy = [this](const std::string& second) {
     WriteText(project_ / "compose.yaml", R"(services:
@@ -266,7 +291,7 @@ TEST_F(StackMountsTest, PreStartStepsPrepareTheVolumeAndAFailedStepKeepsTheOldTa
     deploy: {update_config: {monitor: 1ms}}
     healthcheck: {test: 'tail -1 /data/log | grep main', interval: 1h, start_period: 1m, start_interval: 100ms}
     pre_start:
-      - command: sh -c 'echo one >> /data/log; chown 1000 /data/log'
+      - {user: '0', command: sh -c 'echo one >> /data/log; chown 1000 /data/log'}
       - command: )" + second + "\nvolumes: {data: {}}");
     return manager().Ctl(Deploy());
   };

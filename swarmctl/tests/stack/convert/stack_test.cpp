@@ -159,9 +159,10 @@ volumes: {data: {}}
   EXPECT_THAT(container.args(), testing::ElementsAre("migrate", "up"));
   EXPECT_THAT(container.env(), testing::UnorderedElementsAre("A=a", "B=c"));
   EXPECT_EQ(container.mounts(0).source(), "s_data");
-  EXPECT_TRUE(container.command().empty() && container.user().empty());
+  EXPECT_THAT(container.command(), testing::ElementsAre("serve"));
+  EXPECT_EQ(container.user(), "1000");
   EXPECT_FALSE(container.labels().contains("traefik.enable"));
-  EXPECT_FALSE(first.spec.annotations().labels().contains("swarm.privileged"));
+  EXPECT_TRUE(first.spec.annotations().labels().contains("swarm.privileged"));
   EXPECT_TRUE(first.spec.endpoint().ports().empty());
   EXPECT_TRUE(first.spec.task().networks(0).aliases().empty());
   const StackService& second = stack.services[2].second;
@@ -169,7 +170,8 @@ volumes: {data: {}}
   EXPECT_EQ(second.spec.task().container().user(), "5");
   EXPECT_EQ(second.needs.at("web-pre-start-1").condition, Condition::kCompleted);
   EXPECT_EQ(stack.services[3].second.needs.at("web-pre-start-2").condition, Condition::kCompleted);
-  EXPECT_THAT(warnings_, testing::ElementsAre(testing::HasSubstr("files in /cache")));
+  EXPECT_THAT(first.lent_paths, testing::ElementsAre("/cache"));
+  EXPECT_EQ(container.labels().at("swarm.step-of"), "s_web:fills");
 }
 
 TEST_F(ConvertTest, APreStartStepIsASecondWriterOnlyOfData) {
@@ -188,7 +190,7 @@ TEST_F(ConvertTest, PreStartStepsThatCannotWorkAreRefused) {
   EXPECT_THAT(ErrorOf(Web(step, "  web-pre-start-1: {image: x}")), testing::HasSubstr("rename"));
   EXPECT_THAT(
       ErrorOf(Web(step + ", volumes: [/d:/d], deploy: {labels: {swarm.volumes: exclusive}}")),
-      testing::HasSubstr("second writer of /d"));
+      testing::HasSubstr("second writer"));
   EXPECT_EQ(Convert(Web(step + ", scale: 0")).services.size(), 1U);
   EXPECT_THAT(warnings_, testing::Contains(testing::HasSubstr("pre_start does not run")));
 }

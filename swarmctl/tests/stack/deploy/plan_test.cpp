@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "stacks/dependants.h"
 #include "stacks/print.h"
 
 namespace swarm::ctl {
@@ -216,6 +217,52 @@ TEST_F(PlanTest, AServiceAndItsPreStartStepsGetNewTasksTogether) {
   EXPECT_EQ(renewed(file("", "c")), 0);
   *state_.services.mutable_services(2) = before;
   EXPECT_EQ(renewed(file("", "c")), 3);
+}
+
+TEST_F(PlanTest, AStepCannotUseAnAnonymousVolumeThatDoesNotExistYet) {
+  const std::string file = Web("volumes: [/data], pre_start: [{command: a}]");
+  EXPECT_THAT(PlanFor(file).errors, ElementsAre(HasSubstr("anonymous volume at /data")));
+  EXPECT_THAT(PlanFor(Web("volumes: [/data], pre_start: [{volumes: [/data]}]")).errors, IsEmpty());
+  Store(Web("volumes: [/data]"));
+  EXPECT_THAT(PlanFor(file).errors, IsEmpty());
+}
+
+TEST_F(PlanTest, AChangedHookIsNamedWithoutItsContent) {
+  Store(Web("post_start: [{command: a one}]"));
+  EXPECT_THAT(Text(Web("post_start: [{command: a hunter2}], pre_stop: [{command: b}]")),
+              AllOf(HasSubstr("tasks replaced\n  post_start: changed\n  pre_stop: added\n"),
+                    Not(HasSubstr("hunter2"))));
+}
+
+TEST_F(PlanTest, DependantsRestartWithTheirDependenciesIfTheyAskForIt) {
+  const auto file = [](const std::string& db) {
+    return "services:\n  db: {image: x, " + db + R"(}
+  app: {image: x, depends_on: {db: {condition: service_started, restart: true}}}
+  linked: {image: x, links: [app]}
+  plain: {image: x, depends_on: [db]}
+  saver: {image: x, volumes_from: [db]}
+)";
+  };
+  const auto renewed = [this](const std::string& text) {
+    std::vector<std::string> keys;
+    for (const ServiceStep& step : PlanFor(text).services) {
+      if (step.replaces_tasks && (step.needs.empty() || step.needs[0].waits))
+        keys.push_back(step.key);
+    }
+    return keys;
+  };
+  Store(file("user: a"));
+  EXPECT_THAT(renewed(file("user: a")), IsEmpty());
+  EXPECT_THAT(renewed(file("user: a, deploy: {labels: {a: b}}")), IsEmpty());
+  EXPECT_THAT(renewed(file("user: b")), ElementsAre("db", "app", "linked", "saver"));
+
+  const std::vector<pb::Service> all(std::from_range, state_.services.services());
+  std::vector<std::string> order;
+  for (const auto& group : GroupsToRestart({all[2], all[0]}, all)) {
+    ASSERT_EQ(group.size(), 1U);
+    order.push_back(group[0].spec().annotations().name());
+  }
+  EXPECT_THAT(order, ElementsAre("s_db", "s_app", "s_linked"));
 }
 
 TEST_F(PlanTest, ANewStackIsCreatedOnce) {

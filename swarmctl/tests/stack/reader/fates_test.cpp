@@ -78,7 +78,8 @@ void CollectFates(const Schema& schema, const std::string& prefix,
   for (const Schema& key : schema.keys) {
     const std::string name = prefix + std::string(key.name);
     if (key.fate != Fate::kApplied) fates->emplace(name, key.fate);
-    if (key.fate == Fate::kApplied) CollectFates(key, name + ".", fates);
+    // The keys of a `pre_start` step have the fates of a service's keys.
+    if (key.fate == Fate::kApplied && key.only.empty()) CollectFates(key, name + ".", fates);
   }
 }
 
