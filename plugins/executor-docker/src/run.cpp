@@ -5,6 +5,7 @@
 #include "base/foreign_texts.h"
 #include "conditions/task_notes.h"
 #include "conditions/task_status.h"
+#include "container_name.h"
 #include "core.h"
 #include "jobs/completion.h"
 #include "model/service.h"
@@ -117,6 +118,7 @@ Async<StepResult> Core::Begin(Handle& handle) {
     while (LacksClient(handle)) co_await handle.changed.gate().Next();
     const Status slot = CheckSlotIsFree(*handle.task);
     if (!slot.ok()) co_return StepResult::Retry(slot);
+    (void)co_await TakeContainerName(*link_, handle.task, handle.container_id, /*is_ready=*/false);
     StepResult started = co_await SendStart(handle);
     if (!started.status.ok()) co_return started;
     to_start_again_.erase(handle.task_id);
@@ -192,7 +194,7 @@ Async<StepResult> Core::AwaitHealth(Handle& handle) {
 }
 
 Async<StepResult> Core::Wait(Handle& handle) {
-  while (true) {
+  for (bool is_first = true;; is_first = false) {
     const Look look = co_await Inspect(handle);
     if (!look.ok()) co_return LookFailure(look.reply);
     if (!look.view) co_return Fail(kDestroyed);
@@ -205,6 +207,8 @@ Async<StepResult> Core::Wait(Handle& handle) {
       co_return result;
     }
     handle.lost_engine = false;
+    if (is_first)
+      (void)co_await TakeContainerName(*link_, handle.task, handle.container_id, /*is_ready=*/true);
     if (handle.image.name.empty()) {
       const bool adopted = co_await AdoptImage(handle, look.view->image_id);
       if (adopted) handle.image.name = look.view->image_id;

@@ -2,6 +2,7 @@
 #include <chrono>
 #include <utility>
 
+#include "container_name.h"
 #include "core.h"
 #include "create_body.h"
 
@@ -35,6 +36,8 @@ Async<StepResult> Core::Shutdown(Handle& handle) {
   if (!look.ok()) co_return LookFailure(look.reply);
   if (!look.view) co_return StepResult::Ok();
   if (look.view->state == RunState::kRunning) {
+    // Whoever waits for the container's exit may then use its name at once.
+    (void)co_await GiveUpContainerName(*link_, handle.task, handle.container_id);
     StepResult stopped = co_await SendStop(handle.container_id, GraceOf(*handle.task));
     if (!stopped.status.ok()) co_return stopped;
     look = co_await Inspect(handle);

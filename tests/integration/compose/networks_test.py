@@ -94,9 +94,9 @@ class NetworksTest(Project):
         return {one["spec"]["annotations"]["name"]: one["spec"]
                 for one in json.loads(self.ctl("network", "ls", "--format", "json"))}
 
-    def expect(self, internal, address="172.30.0.2"):
+    def expect(self, internal):
         self.assertEqual(self.networks()["shop_back"].get("internal", False), internal)
-        self.await_page("shop_app", address, "fixed")
+        self.await_page("shop_app", "172.30.0.2", "fixed")
         self.await_page("shop_fixed", "app", "app")
         self.assertEqual(HUB in self.inside("shop_app", f"/busybox ping -c1 -W1 {HUB} | /busybox grep from"),
                          not internal)
@@ -141,7 +141,9 @@ class NetworksTest(Project):
 
 
 class DockerNetworksTest(OnDocker, NetworksTest):
-    pass
+    def expect(self, internal):
+        super().expect(internal)
+        until(lambda: self.docker("exec", "mqtt", "sh", "-c", "echo $PAGE", at=ENGINE) == "app\n")
 
 
 class TraefikTest(Project):
