@@ -42,3 +42,11 @@ swarm_add_namespace_test(docker_compose_networks_test networks_test.py tools Doc
 swarm_add_namespace_test(compose_traefik_test networks_test.py tools TraefikTest)
 swarm_add_namespace_test(docker_compose_traefik_test networks_test.py tools DockerTraefikTest)
 swarm_add_namespace_test(shared_network_test networks_test.py tools SharedNetworkTest)
+
+# nginx with certificates that another service renews.
+if(SWARM_TESTS)
+  add_test(NAME compose_certificates_test
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_certificates_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(compose_certificates_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
+    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+endif()

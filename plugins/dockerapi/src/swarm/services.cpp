@@ -40,6 +40,19 @@ std::string MakeServiceName(WallTime now) {
          std::to_string(hash / 256 % 1000);
 }
 
+// swarmctl lets the node create the folder of a short bind mount, which Docker's client cannot ask
+// for. Dropping that option would replace the tasks of an unchanged stack.
+void KeepFolderCreation(const pb::Service& stored, pb::ContainerSpec* container) {
+  for (pb::Mount& mount : *container->mutable_mounts()) {
+    const auto before = model::Of(stored).MountAt(mount.target());
+    if (!before || mount.has_bind_options()) continue;
+    pb::Mount creating = mount;
+    creating.mutable_bind_options()->set_createmountpoint(true);
+    if (google::protobuf::util::MessageDifferencer::Equivalent(creating, before->spec()))
+      mount = std::move(creating);
+  }
+}
+
 // Reads the body of a request to create or update. `stored` is empty for a new service.
 Async<Status> ReadWantedSpec(Api& api, const Request& request, const pb::Service& stored,
                              pb::ServiceSpec* spec) {
@@ -48,6 +61,7 @@ Async<Status> ReadWantedSpec(Api& api, const Request& request, const pb::Service
   SWARM_CO_RETURN_IF_ERROR(co_await ResolveReferences(api.manager, spec->mutable_task()));
   if (!spec->task().has_container()) co_return Status::Ok();
   pb::ContainerSpec* container = spec->mutable_task()->mutable_container();
+  KeepFolderCreation(stored, container);
   std::string login(request.Header("x-registry-auth"));
   if (login.empty()) {
     const bool previous = request.Query("registryAuthFrom") == "previous-spec";
