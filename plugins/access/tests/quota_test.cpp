@@ -141,6 +141,12 @@ TEST_F(QuotaTest, LoweringUsageIsAllowedEvenAboveTheLimit) {
   EXPECT_FALSE(check(Spec("web", "replicated { replicas: 6 }")));
 }
 
+TEST_F(QuotaTest, OnlyAnAdminChoosesAnAddressOnASharedNetwork) {
+  ASSERT_EQ(Change("allow: 'network:lan'"), "");
+  EXPECT_THAT(Create("replicated {} task { networks { target: 'lan-id' addresses: '10.0.0.9' } }"),
+              HasSubstr("cannot choose addresses on the shared network lan"));
+}
+
 TEST_F(QuotaTest, PercentagesReferToTheClusterAndToEachSharedNetwork) {
   for (const char* resource : {"cpus", "memory", "addresses"})
     ASSERT_EQ(Limit(resource, "75%"), "");

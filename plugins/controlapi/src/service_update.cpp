@@ -6,6 +6,7 @@
 #include "answer.h"
 #include "kit/caller.h"
 #include "messages.h"
+#include "model/networking.h"
 #include "model/service.h"
 #include "peers/previous_release.h"
 #include "planned_writes.h"
@@ -87,6 +88,12 @@ Status CheckPreviousSpec(const pb::Service& service, const Reader& reader) {
 
 Status RollBack(const Backend& backend, const Reader& reader, pb::Service* service) {
   SWARM_RETURN_IF_ERROR(CheckPreviousSpec(*service, reader));
+  const auto lineage_of = [&reader](const std::string& id) {
+    const auto network = reader.Get<pb::Network>(id);
+    return network ? model::LineageOf(network->spec()) : "";
+  };
+  model::KeepNetworkVersions(service->spec().task(), lineage_of,
+                             service->mutable_previous_spec()->mutable_task());
   services::SwapVersions(service);
   auto* update = service->mutable_update_status();
   update->Clear();

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "model/networking.h"
 #include "registry/pinning.h"
 #include "swarmkit/v1/control.calls.h"
 
@@ -45,6 +46,14 @@ Status LookForObject(Client& client, const std::string& kind, const std::string&
 Result<pb::ServiceSpec> EarlierSpec(Invocation& run, Logins& logins, const pb::ServiceSpec& kept,
                                     const pb::Service* stored) {
   pb::ServiceSpec spec = rollout::EarlierSpec(kept, stored);
+  const auto lineage_of = [&run](const std::string& id) {
+    pb::GetNetworkRequest request;
+    request.set_network_id(id);
+    const auto found = run.client.Call(pb::Control::kGetNetwork, request);
+    return found.ok() ? model::LineageOf(found->network().spec()) : "";
+  };
+  if (stored != nullptr)
+    model::KeepNetworkVersions(stored->spec().task(), lineage_of, spec.mutable_task());
   SWARM_RETURN_IF_ERROR(logins.Apply(&spec));
   if (const std::string text = rollout::LoginWarning(kept, spec); !text.empty()) run.Warn(text);
   return spec;

@@ -58,4 +58,18 @@ std::string LineageOf(const pb::NetworkSpec& network) {
   return NameInStack(network) + "/" + StackOf(network);
 }
 
+void KeepNetworkVersions(const pb::TaskSpec& now,
+                         const std::function<std::string(const std::string&)>& lineage_of,
+                         pb::TaskSpec* earlier) {
+  for (pb::NetworkAttachmentConfig& use : *earlier->mutable_networks()) {
+    if (std::ranges::contains(now.networks(), use.target(), &pb::NetworkAttachmentConfig::target))
+      continue;
+    const std::string lineage = lineage_of(use.target());
+    for (const pb::NetworkAttachmentConfig& present : now.networks()) {
+      if (!lineage.empty() && lineage_of(present.target()) == lineage)
+        use.set_target(present.target());
+    }
+  }
+}
+
 }  // namespace swarm::model

@@ -6,6 +6,7 @@
 // Threading: [any].
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -29,5 +30,12 @@ inline bool IsSpare(const pb::NetworkSpec& network) {
 }
 // Equal for all versions of one network, and for no other networks.
 std::string LineageOf(const pb::NetworkSpec& network);
+
+// For the rollback of a single service, which would be cut off from its stack on an earlier version
+// of a network. Makes `earlier` name the versions that `now` is on. `lineage_of` takes an ID, and
+// returns "" for an unknown network.
+void KeepNetworkVersions(const pb::TaskSpec& now,
+                         const std::function<std::string(const std::string&)>& lineage_of,
+                         pb::TaskSpec* earlier);
 
 }  // namespace swarm::model
