@@ -14,7 +14,7 @@
 #include "constraint/eligibility.h"
 #include "constraint/platforms.h"
 #include "model/service.h"
-#include "privileges/labels.h"
+#include "privileges/allowance.h"
 #include "service/validation.h"
 #include "swarm/times.h"
 
@@ -69,8 +69,8 @@ bool UsesMachine(const Reader& store, const ServicePtr& service, bool counts_vol
          std::ranges::any_of(user.container().hosts(),
                              [](const auto& line) { return line.starts_with("host-gateway "); }) ||
          user.HasHostPort() ||
-         (asked.ok() && (asked->privileged || !asked->devices.empty() || asked->gpus ||
-                         !asked->publish_address.empty()));
+         (asked.ok() &&
+          (!privileges::AskedOfNode(*asked).empty() || !asked->publish_address.empty()));
 }
 
 // The resources that services or tasks take on a node. The sums are doubles, so absurd values

@@ -12,10 +12,14 @@ from comparison import report
 from interfaces import KINDS, RELEASE
 
 SHOWN = 25
+WITHDRAWN = RELEASE.parent / "withdrawn.txt"
 
 
 def frozen_lines(kind):
-    return set((RELEASE / f"{kind}.txt").read_text(encoding="utf-8").splitlines())
+    lines = (RELEASE / f"{kind}.txt").read_text(encoding="utf-8").splitlines()
+    gone = tuple(line.partition(" ")[2] + end for line in WITHDRAWN.read_text(encoding="utf-8").splitlines()
+                 if line.startswith(kind + " ") for end in ":.")
+    return {line for line in lines if not line.startswith(gone)}
 
 
 def check(kind):
@@ -45,6 +49,7 @@ def main(arguments):
                 return "Nothing was frozen, because this build breaks a promise of the last release."
             for kind in KINDS:
                 (RELEASE / f"{kind}.txt").write_text(text_of(kind), encoding="utf-8")
+            WITHDRAWN.write_text("", encoding="utf-8")
         case _:
             return __doc__ + "kinds: " + " ".join(KINDS)
 

@@ -50,3 +50,10 @@ if(SWARM_TESTS)
   set_tests_properties(compose_certificates_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()
+
+# The node exporter with `pid: host`, and the other keys for which SwarmKit's messages have no field.
+if(SWARM_TESTS)
+  add_test(NAME compose_exporter_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_exporter_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(compose_exporter_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
+    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+endif()

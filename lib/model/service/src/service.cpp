@@ -174,6 +174,8 @@ bool Service::HasVisitors() const {
 }
 
 bool Service::HoldsSomethingAlone() const {
+  const auto keys = MembersOf(option::kContainerKey);
+  if (keys.contains("cdi_devices") || keys.contains("device_cgroup_rules")) return true;
   return !DataAllowsTwoTasks() || HasHostPort() || !Value(option::kDevices).empty() ||
          !Value(option::kGpus).empty() || !AllowsOverlap(*this);
 }
