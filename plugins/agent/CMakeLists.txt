@@ -21,7 +21,7 @@ swarm_add_test(agent_parts_test LABEL unit
   LINK agent_lib)
 swarm_add_test(agent_test LABEL unit
   SOURCES tests/logs_test.cpp tests/networks_test.cpp tests/session_test.cpp tests/tasks_test.cpp tests/volumes_test.cpp
-          tests/streams_test.cpp tests/local_volumes_test.cpp tests/slot_order_test.cpp
+          tests/streams_test.cpp tests/local_volumes_test.cpp tests/shared_namespaces_test.cpp tests/slot_order_test.cpp
           tests/reboot_test.cpp tests/restarts_test.cpp tests/task_hooks_test.cpp tests/task_steps_test.cpp
   LINK agent_lib swarm_attachment_fakes swarm_csi_fake swarm_fakes swarm_core_internal swarm_test_support spdlog::spdlog)
 swarm_add_test(agent_usage_test LABEL unit SOURCES tests/disks_test.cpp tests/kept_output_test.cpp tests/port_check_test.cpp tests/usage_test.cpp
