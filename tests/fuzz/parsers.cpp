@@ -16,6 +16,8 @@
 #include "http2_input.h"
 #include "inspect.h"
 #include "log_lines.h"
+#include "model/hooks.h"
+#include "model/lenders.h"
 #include "model/options.h"
 #include "pki/certificate.h"
 #include "pki/chain.h"
@@ -137,6 +139,13 @@ void Privileges(std::string_view input) {
     Ignore(privileges::ReadLabels(spec));
     spec.clear_annotations();
   }
+  auto* container = spec.mutable_task()->mutable_container();
+  model::SetStack("s", spec.mutable_annotations()->mutable_labels());
+  option::kVolumesFrom.Set(container->mutable_labels(), input);
+  Ignore(model::LendersOf(model::Of(spec)));
+  model::SetHooks(model::HookTime::kPreStop, {{.command = {"a"}}}, container);
+  container->add_env("swarm.pre-stop.1." + std::string(input));
+  Ignore(model::HooksOf(model::HookTime::kPreStop, *container));
   const auto grant = privileges::ParseGrant(input);
   if (grant.ok()) Ignore(grant->Permits({privileges::Kind::kDevice, "/dev/ttyUSB0"}));
 }
