@@ -30,6 +30,10 @@ auto PlaceInProject(const ComposeContainer& container) {
   return std::tuple(container.project(), container.service(), container.number());
 }
 
+bool HasLegacy(const ComposeContainer& container) {
+  return !container.replaced() || !container.volumes().empty();
+}
+
 // Reads a row of GET /containers/json. Returns nothing for a task and for `docker compose run`.
 std::optional<ComposeContainer> ParseComposeContainer(const nlohmann::json& row) {
   const auto label = [&row](const std::string& key) {
@@ -129,7 +133,7 @@ Async<Result<std::vector<ComposeContainer>>> ComposeContainers::OfProject(std::s
   if (!observed.ok()) co_return observed;
   std::vector<ComposeContainer> out;
   for (const ComposeContainer& container : known_.containers()) {
-    if (container.project() == project && !container.replaced()) out.push_back(container);
+    if (container.project() == project && HasLegacy(container)) out.push_back(container);
   }
   for (ComposeContainer& container : out) {
     auto left = co_await WithoutLostParts(container);
@@ -144,7 +148,7 @@ Async<Result<std::optional<ComposeContainer>>> ComposeContainers::PredecessorOf(
   const auto find = [&]() -> std::optional<ComposeContainer> {
     for (const ComposeContainer& container : known_.containers()) {
       // A task of a global service has no slot.
-      if (!container.replaced() && container.project() == workload.deployed_stack() &&
+      if (HasLegacy(container) && container.project() == workload.deployed_stack() &&
           container.project() + "_" + container.service() == workload.name() &&
           container.number() ==
               (workload.IsJob() ? task.slot() + 1 : std::max<std::uint64_t>(task.slot(), 1)))
@@ -167,7 +171,7 @@ Async<Result<std::optional<ComposeContainer>>> ComposeContainers::PredecessorOf(
 void ComposeContainers::NoteReplaced(const std::string& container_id) {
   auto& all = *known_.mutable_containers();
   const auto found = std::ranges::find(all, container_id, &ComposeContainer::id);
-  if (found == all.end()) return;
+  if (found == all.end() || found->replaced()) return;
   found->set_replaced(true);
   Save();
 }
@@ -175,7 +179,7 @@ void ComposeContainers::NoteReplaced(const std::string& container_id) {
 Async<Result<ComposeContainer>> ComposeContainers::WithoutLostParts(ComposeContainer container) {
   const auto image = co_await Inspect("/images/" + engine::Escape(container.image_id()) + "/json");
   if (!image.ok()) co_return image.status();
-  if (image->is_null()) container.clear_image_id();
+  if (image->is_null() || container.replaced()) container.clear_image_id();
   const std::map<std::string, std::string> volumes(container.volumes().begin(),
                                                    container.volumes().end());
   for (const auto& [target, name] : volumes) {

@@ -26,11 +26,13 @@ class ComposeContainers {
 
   // Notes the containers that the engine has now.
   Async<Status> Observe();
-  // Returns the project's containers that no task has replaced, without the images and volumes that
-  // the engine has lost since.
+  // Returns the project's containers that still have something to hand on, without the images and
+  // volumes that the engine has lost since.
   Async<Result<std::vector<ComposeContainer>>> OfProject(std::string project);
   // Returns the container whose place the task takes, if there is one.
   Async<Result<std::optional<ComposeContainer>>> PredecessorOf(pb::Task task);
+  // Call it once a task in that container's place has another image. Until then the image is handed
+  // on again, as the volumes always are, because a first deployment may fail and be removed.
   void NoteReplaced(const std::string& container_id);
 
  private:

@@ -257,6 +257,15 @@ Async<Status> EngineVolumes::TakeOver(pb::Task task, pb::ContainerSpec named,
                            ", which is in use by " + volumes::Describe(writer) + ": " +
                            volumes::HowToStop(writer));
     }
+    // A removed service of the same name may have had the volume, which would expire with it.
+    const Result<Pointers> pointers = co_await AskPointers();
+    if (!pointers.ok()) co_return pointers.status();
+    for (const auto& [pointer, stored_in] : *pointers) {
+      if (stored_in != name) continue;
+      engine::Request request = engine::Request::Delete("/volumes/" + engine::Escape(pointer));
+      const engine::Reply removed = co_await link_.Ask(std::move(request));
+      if (!removed.ok()) co_return AccessFailure(removed);
+    }
     const Result<bool> points = co_await CreatePointer(volume, name);
     if (!points.ok()) co_return points.status().WithContext("cannot take over volume " + name);
   }

@@ -51,7 +51,7 @@ struct Handle {
   std::shared_ptr<const pb::Task> task;
   Function<void(std::string)> progress;
   ImageChoice image;
-  // The container of Docker Compose whose place the task takes, until its own is created.
+  // The container of Docker Compose whose place the task takes.
   std::optional<swarmd::v1::EngineReport::Container> predecessor;
   // Tells the leader which image an adopted container runs.
   std::shared_ptr<void> adoption;

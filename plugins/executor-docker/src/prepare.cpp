@@ -289,6 +289,9 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
     const Status taken =
         co_await volumes_->TakeOver(*handle.task, task.spec().container(), *handle.predecessor);
     if (!taken.ok()) co_return StepResult::Retry(taken);
+    const nlohmann::json chosen = co_await DescribeImage(image);
+    if (!chosen.is_null() && Text(At(chosen, "Id")) != handle.predecessor->image_id())
+      compose_->NoteReplaced(handle.predecessor->id());
   }
   const Status followed =
       co_await volumes_->FollowPointers(task.mutable_spec()->mutable_container());
@@ -305,7 +308,6 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
   request.timeout = kSlowCalls * parts_.options.engine.call_timeout;
   const engine::Reply made = co_await Make(std::move(request));
   if (made.ok()) {
-    if (handle.predecessor) compose_->NoteReplaced(std::exchange(handle.predecessor, {})->id());
     if (const auto answer = made.Json(); answer.ok()) {
       handle.container_id = Text(At(*answer, "Id"));
       for (const auto& warning : At(*answer, "Warnings")) {
