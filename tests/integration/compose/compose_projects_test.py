@@ -138,8 +138,11 @@ class Projects(two_nodes.Cluster):
 
     def spread(self):
         """The proxies must also reach their applications on another node."""
-        for service in ("guestbook_app", "registry_proxy", "dashboard_status"):
-            self.type("swarmctl service update %s --constraint-add node.hostname==m2 --wait" % service)
+        # Live mounts tie a service to m1, but here both machines see the projects.
+        m1, = (node["id"] for node in self.ask("node ls") if node["description"]["hostname"] == "m1")
+        untie = " --constraint-rm node.id==" + m1
+        for words in ("guestbook_app" + untie, "registry_proxy" + untie, "dashboard_status"):
+            self.type("swarmctl service update %s --constraint-add node.hostname==m2 --wait" % words)
         self.compare()
 
     def change_a_service_that_is_done(self):
