@@ -75,14 +75,17 @@ void TaskHooks::SetState(const std::string& /*task_id*/, pb::TaskState state) {
     return;
   starting_.Run(RunPostStart(), [this](const Status& status) {
     if (!status.ok()) task_->Fail(status);
-    post_start_ended_.Callback()(status);
+    if (end_after_start_) end_after_start_(status);
   });
 }
 
 Async<Status> TaskHooks::AfterStart(TaskRunner& /*task*/) {
   started_ = true;
-  if (!begun_) co_return {};
-  co_return co_await post_start_ended_;
+  if (!starting_.busy()) co_return {};
+  // The future must end with this coroutine, which the runner may cancel.
+  const Future<Status> ended;
+  end_after_start_ = ended.Callback();
+  co_return co_await ended;
 }
 
 Async<Status> TaskHooks::RunPostStart() {

@@ -51,7 +51,7 @@ class TaskHooks final : public TaskStep {
   int pauses_ = 0;
   SteadyTime paused_until_;
   std::string note_;  // a failure that does not change the task's course, for its last status
-  const Future<Status> post_start_ended_;
+  Function<void(Status)> end_after_start_;  // set once AfterStart waits for `starting_`
   AsyncSlot starting_{parts_.scope};
 };
 
