@@ -83,8 +83,9 @@ std::string PinKeeper::Question::TrustedDigest(const api::ImagePin& pin) const {
     return confirmed;
   if (known) {
     const auto is_known = [this](const auto& entry) { return entry.second == known->digest(); };
-    // A Docker Engine has images of its own, which come before the copies of managers.
-    const bool will_do = is_loaded || (!pulls && !request.has_engine());
+    // The images of a Docker Engine, and those that tasks run already, come before a manager's
+    // copy.
+    const bool will_do = is_loaded || (!pulls && !request.has_engine() && !HasDigest(pin));
     if (NodeHasImage(known->digest()) || std::ranges::any_of(pin.node_digests(), is_known) ||
         (will_do && !request.runs()))
       return known->digest();

@@ -327,12 +327,16 @@ class StackImages::Impl {
   Status CheckCanBuild(ServiceImage& service) {
     if (!builder_) builder_.emplace(FindBuilder(run_));
     SWARM_RETURN_IF_ERROR(builder_->status());
+    if (!service.pushed) SWARM_RETURN_IF_ERROR(CheckCanLoad(service));
     convert::Build build = *service.build;
     build.no_cache |= run_.flags.Bool("no-cache");
     build.pull |= run_.flags.String("pull") == "always";
     SWARM_ASSIGN_OR_RETURN(service.prepared,
                            PrepareBuild(run_, **builder_, build, service.subject()));
-    if (service.pushed) return Status::Ok();
+    return Status::Ok();
+  }
+
+  Status CheckCanLoad(const ServiceImage& service) const {
     const bool names_registry = NamesRegistry(service.build->image);
     const std::string hint = "\nhint: to push the build to its registry, add --push";
     if (!tags_.status().ok())
