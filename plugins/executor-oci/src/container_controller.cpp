@@ -121,7 +121,8 @@ void ContainerController::WithPlan(Function<void()> then) {
 }
 
 Status ContainerController::Plan() {
-  const pb::Task task = WithImageDefaults(task_, image_->config);
+  const pb::Task task = WithSharedHostname(WithImageDefaults(task_, image_->config), core().rules(),
+                                           /*launched=*/false);
   SWARM_ASSIGN_OR_RETURN(supervisor::TaskSetup setup, SetUpContainer(task, core().rules()));
   if (setup.plan.command.empty()) {
     return {Code::kInvalidArgument, "no command specified: the image " +
@@ -179,7 +180,9 @@ void ContainerController::Adopt() {
   }
   // If the setup fails, as when this node no longer permits the task, the default stop settings
   // apply.
-  auto setup = SetUpContainer(WithImageDefaults(task_, image), core().rules());
+  auto setup = SetUpContainer(
+      WithSharedHostname(WithImageDefaults(task_, image), core().rules(), /*launched=*/true),
+      core().rules());
   if (setup.ok()) Take(*std::move(setup));
 }
 

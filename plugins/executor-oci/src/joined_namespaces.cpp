@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -22,6 +21,21 @@ std::string FolderOfTask(const supervisor::NodeRules& rules, const std::string& 
 }
 
 }  // namespace
+
+pb::Task WithSharedHostname(pb::Task task, const supervisor::NodeRules& rules, bool launched) {
+  if (!model::HasSharedNetwork(model::Of(task)) ||
+      model::Of(task).MembersOf(option::kContainerKey)["uts"] == "host")
+    return task;
+  const auto source = conditions::NamespaceSourcesOf(task)
+                          .value_or(conditions::NamespaceSources())
+                          .at(std::to_underlying(model::Namespace::kNetwork));
+  if (!launched && !source) return task;
+  const std::string line = supervisor::ReadWhole(
+      FolderOfTask(rules, launched ? task.id() : source->task_id) + "/hostname");
+  if (!line.empty())
+    task.mutable_spec()->mutable_container()->set_hostname(line.substr(0, line.find('\n')));
+  return task;
+}
 
 void PlanJoinedNamespaces(const pb::Task& task, const supervisor::NodeRules& rules,
                           supervisor::Plan* plan) {
@@ -54,16 +68,6 @@ void PlanJoinedNamespaces(const pb::Task& task, const supervisor::NodeRules& rul
     config["linux"].erase("sysctl");
     for (const auto& [key, value] : task.spec().container().sysctls())
       config["linux"]["sysctl"][key] = value;
-    const std::string line =
-        supervisor::ReadWhole(FolderOfTask(rules, source->task_id) + "/hostname");
-    if (line.empty()) continue;
-    plan->hostname = line.substr(0, line.find('\n'));
-    if (config.contains("hostname")) config["hostname"] = plan->hostname;
-    for (std::string& variable : plan->environment) {
-      const auto& own = task.spec().container().env();
-      if (variable.starts_with("HOSTNAME=") && !std::ranges::contains(own, variable))
-        variable = "HOSTNAME=" + plan->hostname;
-    }
   }
   plan->container.config = base::WriteJson(config);
 }

@@ -10,6 +10,10 @@
 
 namespace swarm::executor_oci {
 
+// All tasks in a network namespace have the hostname of the first one, as on a Docker Engine, so
+// that their one /etc/hosts resolves it.
+pb::Task WithSharedHostname(pb::Task task, const supervisor::NodeRules& rules, bool launched);
+
 // Changes a complete plan. Call it before the task's name files are written.
 void PlanJoinedNamespaces(const pb::Task& task, const supervisor::NodeRules& rules,
                           supervisor::Plan* plan);

@@ -6,6 +6,7 @@ usage: compose_vpn_test.py BUILD      exit code 77: not possible on this machine
 """
 import http.server
 import os
+import re
 import subprocess
 import sys
 import threading
@@ -78,6 +79,10 @@ class Life(built.Cluster):
     def first_start(self):
         self.host.start()
         self.type("swarmctl init; swarmctl image load image.tar")
+        # The device needs a permission, and the refusal says which line gives it.
+        refusal = self.host.finish("cd /srv; swarmctl stack deploy vpn --resolve-image never").stderr
+        check(line := re.search(r"hint: (plugins: .*)", refusal), "no permission is named: " + refusal)
+        self.host.type("cat >> /etc/swarmd/swarmd.yaml; systemctl restart swarmd", typed=line[1] + "\n")
         self.deploy()
         self.last = self.look()
 

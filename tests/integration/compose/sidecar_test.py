@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from image_archives import image_archive
-from namespace_cluster import NamespaceCluster, main, until
+from namespace_cluster import BIN, NamespaceCluster, main, until
 
 IDLE = "while [ ! -e /crash ]; do sleep 0.1; done; exit 1"
 FACTS = {"network": "readlink /proc/self/ns/net; hostname; echo $HOSTNAME; cat /etc/hosts /etc/resolv.conf",
@@ -78,14 +78,18 @@ class SidecarTest(NamespaceCluster):
         self.assertEqual(self.expect_new("web"), namespace)
         self.assertIn(namespace, self.ctl("run", "shop_web", "sh", "-c", FACTS["network"]))
 
-        # The names of the stack "shop" and of its service "owner" give another stack no access.
-        self.ctl("service", "create", "--name", "shop_guest", "--image", "box:1", "--detach", "--label",
-                 "com.docker.stack.namespace=other", "--label", "swarm.join.network=service:owner")
-        until(lambda: "service other_owner, which has no task" in self.ctl("service", "ps", "shop_guest"))
-        self.ctl("service", "rm", "shop_guest")
+        # Another team cannot pass its service off as one of this stack.
+        self.ctl("access", "grant", "team", "--role", "deployer", "--stack", "other", "--out", "team")
+        for stack, allowed in ("shop", False), ("other", True):
+            done = subprocess.run(
+                [BIN / "swarmctl", "-s", "tcp://10.77.0.1:4242", "--credentials", "team", "service", "create",
+                 "--name", stack + "_guest", "--label", "com.docker.stack.namespace=" + stack,
+                 "--label", "swarm.join.network=service:owner", "box:1"], capture_output=True, text=True)
+            self.assertEqual(done.returncode == 0, allowed, done.stderr)
+        until(lambda: "other_owner, which has no task" in self.ctl("service", "ps", "other_guest"))
 
         drained = self.node
-        self.ctl("node", "drain", drained, "--detach")
+        self.ctl("node", "drain", drained)
         self.expect_new(*SERVICES)
         self.assertNotEqual(self.node, drained)
 
