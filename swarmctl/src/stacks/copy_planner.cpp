@@ -38,17 +38,13 @@ bool SupportsSubpaths(const MountFacts& facts) {
   });
 }
 
-std::string FindCopy(const MountFacts& facts, const std::string& stack,
-                     const CopyContent& content) {
-  // The leader may be about to remove a copy that no service uses.
-  for (const auto& [name, service] : facts.services) {
-    if (model::StackOf(service) != stack) continue;
-    for (const auto& [target, copy] : model::Of(service).MembersOf(option::kCopy)) {
-      const auto known = facts.copies->find(rollout::DigestIn(copy));
-      if (known != facts.copies->end() && known->second == content.digest) return copy;
-    }
-  }
-  return "";
+std::string UnchangedCopy(const MountFacts& facts, const pb::ServiceSpec& spec,
+                          const std::string& target, const CopyContent& content) {
+  const auto stored = facts.services.find(spec.annotations().name());
+  if (stored == facts.services.end()) return "";
+  const std::string copy = model::Of(stored->second).MembersOf(option::kCopy)[target];
+  const auto known = facts.copies->find(rollout::DigestIn(copy));
+  return known != facts.copies->end() && known->second == content.digest ? copy : "";
 }
 
 volumes::CopiedFiles FilesToDeliver(const CopyContent& content, const std::string& file_name) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "stacks/mount_facts.h"
 #include "stacks/project_copy.h"
@@ -17,8 +16,10 @@ CopySupport SupportOfCopies(const MountFacts& facts, const pb::ServiceSpec& spec
 // Whether some node can mount a folder within a volume, which an older Docker Engine cannot.
 bool SupportsSubpaths(const MountFacts& facts);
 
-// Returns the reference of a copy with this content that the stack's services use, or "".
-std::string FindCopy(const MountFacts& facts, const std::string& stack, const CopyContent& content);
+// Returns the reference of the copy that the stored service mounts at `target`, if that has this
+// content and the cluster still has it. Otherwise returns "".
+std::string UnchangedCopy(const MountFacts& facts, const pb::ServiceSpec& spec,
+                          const std::string& target, const CopyContent& content);
 
 // Returns the files as a volume gets them. A single file gets the name `file_name`.
 volumes::CopiedFiles FilesToDeliver(const CopyContent& content, const std::string& file_name);

@@ -439,7 +439,10 @@ class MountPlacer {
   std::optional<CopyContent> Pack(ProjectPath& path) {
     auto content = ReadCopy(path.source, path.path, path.mount_points);
     Status status = content.status();
-    if (status.ok()) path.copy = FindCopy(facts_, stack_.name, *content);
+    for (const PathUse& use : path.uses) {
+      if (status.ok() && path.copy.empty())
+        path.copy = UnchangedCopy(facts_, *use.spec, model::Mount(*use.mount()).target(), *content);
+    }
     if (status.ok() && path.copy.empty()) {
       const auto packed = PackCopy(*content, stack_.name);
       status = packed.status();

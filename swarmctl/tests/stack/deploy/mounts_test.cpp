@@ -94,6 +94,8 @@ class ProjectMountsTest : public testing::Test {
     facts_.copies.emplace();
     for (auto& [id, node] : facts_.nodes) {
       pb::NodeDescription* own = node.mutable_description();
+      own->mutable_engine()->set_engine_version("oci");
+      (*own->mutable_engine()->mutable_labels())["swarm.agent-version"] = "0.6.0";
       conditions::Set(conditions::NodeFact::kExecutors, "oci", own);
       conditions::Set(conditions::NodeFact::kFeatures, model::KnownFeatures(), own);
     }
@@ -397,15 +399,18 @@ TEST_F(ProjectMountsTest, ALaptopReplacesALiveFolderUnlessItMayHoldData) {
 
 TEST_F(ProjectMountsTest, OnlyContentsAndModesMakeANewCopy) {
   AllowImages();
-  for (const char* file : {"laptop/c/f", "ci/c/f", "ci/c/.git/HEAD"}) Write(file);
-  const std::string file = Service("a", "./c:/c:ro");
-  EXPECT_EQ(Deploy("laptop", file).uploads.size(), 1U);
+  for (const char* file : {"laptop/c/f", "laptop/d/f", "ci/c/f", "ci/d/f", "ci/c/.git/HEAD"})
+    Write(file);
+  const std::string file = Service("a", "./c:/c:ro, ./d:/d:ro");
+  EXPECT_EQ(Deploy("laptop", file).uploads.size(), 2U);
+  const pb::ServiceSpec first = Spec();
   EXPECT_THAT(Deploy("ci", file).uploads, IsEmpty());
+  EXPECT_TRUE(rollout::SameMeaning(first, Spec()));
   chmod(At("ci/c/f").c_str(), 0600);
   EXPECT_EQ(Deploy("ci", file).uploads.size(), 1U);
   // The cluster has lost it.
   facts_.copies->clear();
-  EXPECT_EQ(Deploy("ci", file).uploads.size(), 1U);
+  EXPECT_EQ(Deploy("ci", file).uploads.size(), 2U);
   Write("laptop/c/.wh.f");
   ExpectRefused("./c:/c:ro", "images reserve");
 }
