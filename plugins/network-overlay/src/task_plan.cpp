@@ -155,6 +155,12 @@ bool OfSameStack(const pb::Task& task, const pb::Network& network) {
   return !stack.empty() && stack == model::StackOf(network);
 }
 
+// Whether the task shares the network with containers whose names only their engine knows.
+bool HasEngineNames(const pb::NetworkSpec& network) {
+  return option::kEngineNetwork.In(network.annotations()) ||
+         (network.driver_config().name() == "bridge" && network.annotations().name() != "bridge");
+}
+
 // Fills in the machine's DNS settings where the service has none.
 pb::ContainerSpec::DNSConfig WithDefaults(pb::ContainerSpec::DNSConfig dns,
                                           const std::string& resolv_conf) {
@@ -360,6 +366,12 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
     if (IsOverlay(attachment.network()) || !out.OnOverlay()) continue;
     out.other_networks = true;
     out.outside |= !attachment.network().spec().internal();
+    if (!HasEngineNames(attachment.network().spec())) continue;
+    // The other servers follow, because an engine forwards no query from an internal network.
+    out.name_servers = {kEngineResolver};
+    for (const std::string& server : complete.nameservers()) {
+      if (server != kEngineResolver) out.name_servers.push_back(server);
+    }
   }
   // Move the network for outbound traffic to the front. As in Compose, that traffic then uses eth0,
   // whose address is the one that the task's hostname and its service's name resolve to.

@@ -209,7 +209,8 @@ class SharedNetworkTest(OnDocker, Project):
         subprocess.run(["docker", "-H", ENGINE, "load"], input=image_archive("box:1", IMAGE, LINKS),
                        check=True, capture_output=True)
         projects = {
-            "edge": ({"edge": server("edge", networks=["proxy"], ports=["8000:80"])}, {"proxy": {"name": "proxy"}}),
+            "edge": ({"edge": server("edge", networks=["proxy"], ports=["8000:80"])},
+                     {"proxy": {"name": "proxy"}}),
             "shop": ({"shop": server("shop", networks=["lan", "default"]), "db": server("db")},
                      {"lan": {"external": True}}),
             "old": ({"old": server("old", networks=["proxy", "lan"])},
