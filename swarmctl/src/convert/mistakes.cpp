@@ -97,7 +97,6 @@ Status CheckTmpfsTargets(const Fields& service, const std::string& path) {
 }
 
 Status CheckServiceKeys(const Fields& service, const std::string& path) {
-  SWARM_RETURN_IF_ERROR(CheckAtMostOne(service, path, {"network_mode", "networks"}));
   SWARM_RETURN_IF_ERROR(CheckLimitsAgree(service, path));
   SWARM_RETURN_IF_ERROR(CheckVariableNames(service["environment"]));
   SWARM_RETURN_IF_ERROR(CheckBuildKeys(service, path));

@@ -44,7 +44,7 @@ def differences(ours, theirs, path=""):
 
 def refuses_key(key, result):
     """Whether swarmctl says that it cannot support the key, or a key above it."""
-    found = re.search(r"^Error: \S+: (\S+) cannot work", result.stderr, re.MULTILINE)
+    found = re.search(r"^Error: \S+: (\S+) (cannot work|is not supported)", result.stderr, re.MULTILINE)
     return found and set(found[1].split(".")) - {"web", "db", "one", "nofile"} <= set(key.split("."))
 
 

@@ -8,7 +8,7 @@ import yaml
 DURATIONS = {"interval", "timeout", "start_period", "start_interval", "stop_grace_period", "delay", "monitor",
              "window"}
 SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
-SIZES = {"memory", "mem_limit", "mem_reservation", "shm_size", "size"}
+SIZES = {"memory", "mem_limit", "mem_reservation", "memswap_limit", "shm_size", "size"}
 # In these, keys are the user's, and each value counts as it is.
 USERS_OWN = {"environment", "labels", "annotations", "args", "options", "driver_opts", "sysctls", "command",
              "entrypoint"}
@@ -58,12 +58,16 @@ def normal(value, key=""):
 
 def of_compose(text):
     project = from_json(json.loads(text))
-    project["networks"].pop("default", None)
+    project.get("networks", {}).pop("default", None)
     for service in project["services"].values():
         # swarmctl has applied these, and prints only their results.
         service.pop("profiles", None)
         service.pop("label_file", None)
-        for grant in service.get("secrets", []) + service.get("configs", []):
+        for limits in service.get("blkio_config", {}).values():
+            if isinstance(limits, list):
+                limits[:] = [{key.lower(): value for key, value in limit.items()} for limit in limits]
+        for grant in (service.get("secrets", []) + service.get("configs", [])
+                      + service.get("build", {}).get("secrets", [])):
             if "mode" in grant:
                 grant["mode"] = str(int(grant["mode"], 8))
     return normal(project)
@@ -79,10 +83,18 @@ def of_swarmctl(text, name):
     """Adds the defaults that Compose prints. swarmctl applies them when it deploys."""
     project = from_yaml(yaml.compose(text, yaml.CSafeLoader))
     project.pop("version", None)
+    project.pop("models", None)  # Compose prints only those that a service uses.
     name = project.setdefault("name", name)
     for service in project["services"].values():
-        if not service.get("networks"):
+        service.pop("pull_refresh_after", None)  # Compose does not print it.
+        if not service.get("networks") and "network_mode" not in service:
             service["networks"] = {"default": {}}
+        for key, restart in (("links", "true"), ("volumes_from", "false")):
+            for other in service.get(key, []):
+                service.setdefault("depends_on", {}).setdefault(
+                    other, {"condition": "service_started", "required": "true", "restart": restart})
+        for step in service.get("pre_start", []):
+            step.setdefault("image", service["image"])
         for key in ("command", "entrypoint"):
             if isinstance(service.get(key), str):
                 service[key] = shlex.split(service[key])
@@ -93,7 +105,7 @@ def of_swarmctl(text, name):
         if "volumes" in service:
             service["volumes"] = [long_bind(mount) if isinstance(mount, str) else mount
                                   for mount in service["volumes"]]
-        if "build" in service:
+        if "build" in service and "dockerfile_inline" not in service["build"]:
             service["build"].setdefault("dockerfile", "Dockerfile")
     for kind in ("networks", "volumes", "secrets", "configs"):
         for key, declared in project[kind].items():

@@ -115,7 +115,7 @@ class Values:
         return self.form(
             "port", number=lambda: target, target=lambda: f"{target}/{self.one('tcp', 'udp')}",
             published=lambda: f"{self.value(published)}:{target}{self.one('', '', '/udp')}",
-            address=lambda: f"{self.one('127.0.0.1', '[::1]', '0.0.0.0')}:{self.one(published, '')}:{target}",
+            address=lambda: f"{self.one('127.0.0.1', '[::2]', '0.0.0.0')}:{self.one(published, '')}:{target}",
             ranges=lambda: f"{published}-{published + 1}:{target}-{target + 1}",
             range_to_one=lambda: f"{published + 2000}-{published + 2005}:{target}",
             long=lambda: {"target": self.value(target), **self.maybe(
@@ -227,7 +227,8 @@ class Values:
             "labels": lambda: self.pairs("labels", LABELS),
             "annotations": lambda: self.pairs("annotations", LABELS),
             "sysctls": lambda: self.one({"net.core.somaxconn": self.value(1024)}, ["net.ipv4.ip_forward=1"]),
-            "entrypoint": self.command,
+            # swarmctl refuses an empty one, unless the service has a command.
+            "entrypoint": lambda: self.command() or ["init"],
             "ports": lambda: [self.port(target) for target in self.some([80, 90, 443])],
             "expose": lambda: self.some([3000, "4000", "5000/udp"]),
             "volumes": lambda: [self.mount(target) for target in self.some(["/data", "/etc/app", "/cache"])],

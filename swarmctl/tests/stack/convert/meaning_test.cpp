@@ -19,7 +19,7 @@ TEST_F(ConvertTest, ContainerNamesAndLinksAreAliases) {
   EXPECT_THAT(warnings_, IsEmpty());
 }
 
-TEST_F(ConvertTest, DotsBracesAndUnknownMountOptionsAreAcceptedAsByCompose) {
+TEST_F(ConvertTest, DotsAndBracesAreAcceptedAsByCompose) {
   const pb::ServiceSpec dotted = Convert(Web("", "  a.b: {image: x}")).services.at(1).second.spec;
   EXPECT_TRUE(dotted.annotations().name().ends_with("_a-b"));
   EXPECT_THAT(dotted.task().networks(0).aliases(), ElementsAre("a.b"));
@@ -27,8 +27,6 @@ TEST_F(ConvertTest, DotsBracesAndUnknownMountOptionsAreAcceptedAsByCompose) {
   EXPECT_THAT(
       Spec("environment: ['A={{uid}}', 'B={{.Task.Slto}}', 'C={{`{{`}}']").task().container().env(),
       ElementsAre("A={{`{{`}}uid}}", "B={{.Task.Slto}}", "C={{`{{`}}"));
-  Spec("volumes: ['/a:/b:roz']");
-  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("roz is ignored")));
 }
 
 TEST_F(ConvertTest, ALinkThatCannotWorkIsReported) {

@@ -49,7 +49,6 @@ TEST_F(ConvertTest, ContradictionsAreRefused) {
            {Web("mem_limit: 512m, deploy: {resources: {limits: {memory: 1g}}}"),
             "mem_limit differs"},
            {Web("cpus: 1, deploy: {resources: {limits: {cpus: 2}}}"), "cpus differs"},
-           {Web("network_mode: host, networks: [default]"), "both network_mode and networks"},
            {Web("build: {dockerfile: a, dockerfile_inline: b}"), "both dockerfile and"},
            {Web("platform: linux/arm64, build: {platforms: [linux/amd64]}"), "lacks linux/arm64"},
            {Web("tmpfs: '/a:size=1m', volumes: [/a/]"), "/a under both tmpfs and volumes"},
