@@ -127,7 +127,7 @@ Async<Status> TaskHooks::BeforeStop(TaskRunner& task) {
   if (status.ok() || status.code() == Code::kAborted) co_return {};
   note_ = status.message();
   // The output of a hook stays out of the node's log, because only the task's status is redacted.
-  parts_.log.Warn("The pre_stop hooks of a task have failed; see its error in `swarmctl task ls`");
+  parts_.log.Warn("A pre_stop hook has failed; `swarmctl service ps --all` says why");
   co_return {};
 }
 

@@ -47,10 +47,6 @@ Status AddServiceDefaults(Node* service, const Scope& scope, Context* context) {
       SetDefault(&entry.value, "required", PlainNode("true", entry.place));
     }
   }
-  if (Node* steps = service->Find("pre_start")) {
-    for (Node& step : steps->items)
-      SWARM_RETURN_IF_ERROR(AddServiceDefaults(&step, scope, context));
-  }
   if (Node* build = service->Find("build")) {
     SetDefault(build, "context", TextNode(scope.folder, build->place));
     if (!build->Find("dockerfile_inline")) {

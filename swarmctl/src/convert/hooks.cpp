@@ -31,12 +31,9 @@ Result<model::Hook> ToHook(Conversion& all, const Fields& given, const std::stri
   if (!hook.working_dir.empty() && !hook.working_dir.starts_with('/'))
     return given["working_dir"].Error(path + ".working_dir must be an absolute path");
   for (const config::Entry& entry : given["environment"].entries()) {
-    const Fields value(entry.value);
     if (entry.key.empty() || entry.key.contains('='))
       return given["environment"].Error(path + ".environment has a variable without a valid name");
-    // A name without a value takes the value of that variable, as under `environment`.
-    const auto text = value.is_text() ? std::optional(value.text()) : all.project.lookup(entry.key);
-    if (text) hook.env.push_back(entry.key + "=" + WithLiteralBraces(*text));
+    hook.env.push_back(entry.key + "=" + WithLiteralBraces(entry.value.scalar));
   }
   return hook;
 }

@@ -47,10 +47,9 @@ config::Node InheritedKeysOf(const ServiceDraft& service, const Fields& step) {
   return out;
 }
 
-// The anonymous volumes of a single replica are its data. Those of several are nobody's in common.
+// Only the slots of such a service keep their anonymous volumes.
 bool LendsToSteps(const ServiceDraft& service) {
-  return service.out.spec.replicated().replicas() == 1 &&
-         !model::Of(service.out.spec).IsDisposable();
+  return service.out.spec.has_replicated() && !model::Of(service.out.spec).IsDisposable();
 }
 
 // Returns the step as a service. `lent` gets the paths at which the node mounts the service's
@@ -60,7 +59,9 @@ config::Node Resolve(ServiceDraft& service, const config::Node& item,
   const Fields step(item);
   config::Node out = InheritedKeysOf(service, step);
   out.place = item.place;
-  if (config::Node* volumes = out.Find("volumes"); volumes != nullptr && LendsToSteps(service)) {
+  // Compose promises a step no anonymous volume of a service with several replicas.
+  const bool is_single = LendsToSteps(service) && service.out.spec.replicated().replicas() == 1;
+  if (config::Node* volumes = out.Find("volumes"); volumes != nullptr && is_single) {
     for (const config::Node& mount : volumes->items) {
       const std::string target = model::CleanPath(Fields(mount)["target"].text());
       const auto covers = [&target](const config::Node& own) {

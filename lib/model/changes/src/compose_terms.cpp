@@ -264,6 +264,8 @@ class Description {
   }
 
   std::vector<std::string> Lines() && {
+    for (const auto& [time, change] : hooks_)
+      lines_.push_back(std::string(model::ComposeKeyOf(time)) + ": " + change);
     PairMovedElements();
     for (const auto& [identity, change] : elements_) {
       if (!change.one().text.empty()) lines_.push_back(change.Line());

@@ -31,7 +31,7 @@ TEST_F(ConvertTest, HooksReachTheNodeAsWrittenAndNoViewer) {
   pb::ContainerSpec container = Container(
       "environment: {A: a}, pre_stop: [{command: [flush, '{{.ID}}', ''], privileged: true}], "
       "post_start: [{command: 'login -p hunter2', user: root, working_dir: /w, "
-      "environment: {PW: swordfish, UNSET: null}}, {command: b}]");
+      "environment: {PW: swordfish}}, {command: b}]");
   pb::ContainerSpec hidden = container;
   fields::HideSecretValues(&hidden, "x");
   for (const char* secret : {"hunter2", "swordfish"})
