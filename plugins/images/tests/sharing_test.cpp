@@ -12,7 +12,9 @@
 #include "cache_service.h"
 #include "catalog.h"
 #include "fake_store.h"
+#include "images/project_copy.h"
 #include "lease_collector.h"
+#include "model/options.h"
 #include "node_session.h"
 #include "prefetcher.h"
 #include "relay.h"
@@ -502,6 +504,35 @@ TEST_F(SharingTest, PruneKeepsAWorkersOnlyCopyOfAServicesImage) {
   EXPECT_THAT(Call(manager, api::ImageCache::kPruneImages, request).value().names(),
               testing::ElementsAre("docker.io/library/unused:latest"));
   EXPECT_EQ(worker.store.prunes, 0);
+}
+
+TEST_F(SharingTest, ACopyOfAProjectsFilesLastsWhileAServiceNeedsIt) {
+  Lead();
+  TestNode& manager = AddNode("m1");
+  TestNode& worker = AddNode("w1");
+  for (const char* name : {"used", "unused"}) {
+    images::ImageInfo info = InfoOf(name, name, true);
+    info.files_digest = "files";
+    manager.store.Add(info, name);
+    api::PublishImagesRequest request;
+    *request.add_images() = ToImage(info);
+    ASSERT_TRUE(Call(manager, api::ImageCache::kPublishImages, request).ok());
+  }
+  const std::string used = "used@" + DigestOf("used");
+  world_.AddService("web", 1, [&](pb::Service& service) {
+    auto* container = service.mutable_spec()->mutable_task()->mutable_container();
+    container->set_image("app");
+    option::kCopy.Set(container->mutable_labels(), used, "/www");
+  });
+  world_.AddTask("t1", "web", [](Task& task) { task.node_id = "w1"; });
+  const std::string lease = images::LeaseOfCopy("t1", 0);
+  EXPECT_TRUE(Resolve(worker, lease, used).ok());
+  EXPECT_FALSE(Resolve(worker, lease, "unused@" + DigestOf("unused")).ok());
+  world_.sim().RunFor(29min);
+  EXPECT_TRUE(Resolve(manager, "", "unused").ok());
+  world_.sim().RunFor(33min);
+  EXPECT_EQ(Resolve(manager, "", "unused").status().code(), Code::kNotFound);
+  EXPECT_TRUE(Resolve(worker, lease, used).ok());
 }
 
 TEST_F(SharingTest, LeasesOfTasksThatAreGoneEnd) {
