@@ -13,6 +13,7 @@
 
 #include "config/explain.h"
 #include "config/text.h"
+#include "gotext/runes.h"
 
 namespace swarm::config {
 namespace {
@@ -80,6 +81,17 @@ std::string Unmasked(std::string text) {
   return text;
 }
 
+// yaml-cpp gives the escapes \_ and \N as single bytes of Latin-1.
+std::string WithLatin1Encoded(std::string_view text) {
+  std::string out;
+  for (std::size_t valid; (valid = gotext::ValidUtf8Length(text)) < text.size();) {
+    out.append(text.substr(0, valid));
+    out += gotext::EncodeRune(static_cast<unsigned char>(text[valid]));
+    text.remove_prefix(valid + 1);
+  }
+  return out.append(text);
+}
+
 // An exception is the only way to stop the parser.
 struct LimitReached : std::exception {};
 
@@ -124,7 +136,7 @@ class TreeBuilder final : public YAML::EventHandler {
       if (named != anchors_by_name_.end()) return OnAlias(mark, named->second);
       Refuse(At(mark), "not valid YAML: the referenced anchor is not defined");
     }
-    const std::string value = Unmasked(masked);
+    const std::string value = WithLatin1Encoded(Unmasked(masked));
     const auto at = static_cast<std::size_t>(mark.pos);
     Node node = Make(Node::Kind::kScalar, mark);
     node.scalar = value;

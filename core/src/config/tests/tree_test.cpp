@@ -51,6 +51,10 @@ TEST(TreeTest, AQuestionMarkIsTextUnlessItBeginsAKey) {
   EXPECT_EQ(texts, "http://h/?b=1|?c|d?|e ? f|");
 }
 
+TEST(TreeTest, EveryEscapeGivesUtf8) {
+  EXPECT_EQ(ParseYaml(R"("\xe9\_\N")", "f").value().scalar, "\u00e9\u00a0\u0085");
+}
+
 TEST(TreeTest, ColumnsOfALongLineCountCharacters) {
   constexpr int kItems = 50'000;
   std::string text = "[";
