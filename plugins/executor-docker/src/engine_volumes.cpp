@@ -257,7 +257,17 @@ Async<Status> EngineVolumes::TakeOver(pb::Task task, pb::ContainerSpec named,
                            ", which is in use by " + volumes::Describe(writer) + ": " +
                            volumes::HowToStop(writer));
     }
-    // A removed service of the same name may have had the volume, which would expire with it.
+    // A removed service of the same name may have had the volume. Its containers must be gone
+    // first, or they would write to the volume or bring their pointer back.
+    const auto users = co_await AskUsers(name);
+    if (!users.ok()) co_return users.status();
+    if (std::ranges::any_of(*users, [](const ContainerRow& user) {
+          return user.state == RunState::kRunning || !user.task_id.empty();
+        })) {
+      co_return Status(Code::kFailedPrecondition,
+                       "waiting for volume " + name + ", which another container still has");
+    }
+    // That service's pointer would take the files with it when it expires.
     const Result<Pointers> pointers = co_await AskPointers();
     if (!pointers.ok()) co_return pointers.status();
     for (const auto& [pointer, stored_in] : *pointers) {

@@ -51,6 +51,8 @@ bool HaveSameContainer(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
     pb::ServiceSpec out;
     *out.mutable_task()->mutable_container() = spec.task().container();
     out.mutable_task()->mutable_container()->clear_pull_options();
+    // A rollback keeps the present value of this counter.
+    option::kRemounts.Erase(out.mutable_task()->mutable_container()->mutable_labels());
     return out;
   };
   return rollout::SameMeaning(container_of(a), container_of(b)) &&
