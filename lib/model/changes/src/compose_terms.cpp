@@ -268,7 +268,8 @@ class Description {
       lines_.push_back(std::string(model::ComposeKeyOf(time)) + ": " + change);
     PairMovedElements();
     for (const auto& [identity, change] : elements_) {
-      if (!change.one().text.empty()) lines_.push_back(change.Line());
+      if (!change.one().text.empty() && !IsMountedOtherwise(change.one()))
+        lines_.push_back(change.Line());
     }
     return std::move(lines_);
   }
@@ -309,7 +310,16 @@ class Description {
     lines_.push_back(EntryLine(of_service ? "deploy.labels" : "labels", label, difference));
   }
 
+  // A project's file is not added or removed just because its mount gets another form.
+  bool IsMountedOtherwise(const Element& element) const {
+    return element.kind == Element::Kind::kProjectFile &&
+           std::ranges::any_of(mounts_, [&element](const std::string& target) {
+             return (element.identity + "/").starts_with(target + "/");
+           });
+  }
+
   void AddCopy(const std::string& target, const fields::Difference& difference) {
+    mounts_.insert(target);
     const char* change = difference.before.empty()  ? "added"
                          : difference.after.empty() ? "removed"
                                                     : "changed";
@@ -348,6 +358,7 @@ class Description {
     const bool is_new = difference.before.empty();
     Element element = DescribeElement(key, is_new ? difference.after : difference.before, hints_);
     if (element.text.empty()) return;
+    if (key == "volumes" && element.key == key) mounts_.insert(element.identity);
     const auto side = is_new ? &ElementChange::after : &ElementChange::before;
     const std::string identity = element.key + " " + element.identity;
     auto found = elements_.find(identity);
@@ -372,6 +383,7 @@ class Description {
   }
 
   const Hints& hints_;
+  std::set<std::string> mounts_;  // the targets of the mounts and copies that change
   std::vector<std::string> lines_;
   std::map<model::HookTime, std::string> hooks_;
   // The map's key is an element's Compose key and its identity, joined by a space.

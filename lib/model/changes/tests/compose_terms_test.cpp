@@ -132,6 +132,13 @@ TEST(ComposeTermsTest, DerivedLabelsAndDefaultValuesAreExplained) {
                   "deploy.replicas: 0 → 5", "secrets: added x_k as two"));
 }
 
+TEST(ComposeTermsTest, ACopyIsNamedByItsTarget) {
+  EXPECT_THAT(InComposeTerms({{"task.container.labels.swarm.copy:/www", "a@1", "b@2"},
+                              {"task.container.labels.swarm.remounts", "", "1"}}),
+              ElementsAre("volumes: changed the copied files at /www",
+                          "volumes: a mounted file or folder was replaced on the node"));
+}
+
 TEST(ComposeTermsTest, OnlyInternalLabelsAreLeftOut) {
   EXPECT_THAT(InComposeTerms({{"annotations.labels.com.docker.stack.image", "a", "b"},
                               {"annotations.labels.swarm.mount:./site", "", "shipped"},
