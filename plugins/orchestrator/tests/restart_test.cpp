@@ -328,6 +328,7 @@ TEST(MayCompleteTest, AServiceThatRunsOnceIsRestartedOnlyIfItsCommandHasNotExite
     option::kRunOnce.Set(spec.mutable_annotations()->mutable_labels(), "true");
   });
   const auto wanted_after = [&world](const std::string& error) {
+    world.sim().RunFor(1s);
     world.EditTask(world.Wanted("seed").at(0)->id, [&error](Task& task) {
       task.status.state = pb::FAILED;
       task.status.err = error;

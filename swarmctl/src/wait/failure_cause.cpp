@@ -88,12 +88,12 @@ std::string AdviceWithoutLogs(const std::string& service, const Task& task) {
   if (foreign::Says(error, foreign::Phrase::kProgramMissing))
     return "\nhint: check the service's command and entrypoint; the program must be in the image";
   const std::string silent = "\n" + service + " has written no logs";
-  if (!foreign::Says(error, foreign::Phrase::kUnhealthy) &&
-      conditions::ReasonOfError(error) != conditions::TaskReason::kUnhealthySinceStart)
-    return silent;
-  return silent +
-         "\nhint: check the health check's command; if the program starts slowly, give the check a "
-         "longer start period";
+  const std::string hint =
+      "\nhint: check the health check's command; if the program starts slowly, ";
+  if (conditions::ReasonOfError(error) == conditions::TaskReason::kUnhealthySinceStart)
+    return silent + hint + "give the command a longer --timeout";
+  if (!foreign::Says(error, foreign::Phrase::kUnhealthy)) return silent;
+  return silent + hint + "give the check a longer start period";
 }
 
 // Returns the failed task's last logs and the next step, as lines to append to an error.
