@@ -112,6 +112,10 @@ def main():
     compose = Path(where.stdout.strip()) / "docker-compose"
     runs = int(os.environ.get("SWARM_RUNS", SOAK_RUNS if "SWARM_SOAK" in os.environ else USUAL_RUNS))
     seeds, keys = range(1, runs + 1), schema_keys.list_keys(schema_keys.read_schema(compose))
+    listed = (ROOT / "swarmctl/tests/stack/reader/specification_keys.txt").read_text().splitlines()
+    if unlisted := sorted(set(map(schema_keys.dotted, keys)) - set(listed)):
+        print("specification_keys.txt lacks these keys of Compose's schema:", *unlisted)
+        return 1
     if IS_REPEATED:
         seeds = [int(seed) for seed in os.environ.get("SWARM_SEED", "").split()]
         keys = {path: keys[path] for path in keys if schema_keys.dotted(path) == os.environ.get("SWARM_KEY")}

@@ -150,11 +150,12 @@ std::string ExecutorNeed::Advice(Lack lack) const {
            "the label swarm.executor=process, or the name of the node's external executor. In a "
            "stack, put the label into the Compose file)";
   }
-  if (!features_.empty()) {
-    std::string advice = AdviceForFeatures(features_, name_);
+  if (!offers_.empty()) {
+    std::string advice = "a node with this release of swarmd and the executor oci or docker";
     for (const std::string& offer : offers_) advice += ". " + privileges::HowToOffer(offer);
     return advice;
   }
+  if (!features_.empty()) return AdviceForFeatures(features_, name_);
   if (no_network_ || has_domain_) {
     return "a node that runs swarmd" + (name_.empty() ? "" : " with executor " + ShownName(name_)) +
            (no_network_ ? " (Docker Engines would ignore swarm.network-mode=none)"

@@ -20,9 +20,9 @@ std::string TextOfFile(const std::filesystem::path& path) {
   return (std::ostringstream() << std::ifstream(path).rdbuf()).str();
 }
 
-// Returns the code that acts on keys.
+// Returns the code that acts on keys. Some of it takes a key's name from an option's declaration.
 std::string CodeBesidesSchema() {
-  std::string out;
+  std::string out = TextOfFile(InSourceTree("lib/model/service/include/model/option_list.inc"));
   for (const auto& file :
        std::filesystem::recursive_directory_iterator(InSourceTree("swarmctl/src"))) {
     if (file.is_regular_file() && file.path().filename() != "schema.cpp") out += TextOfFile(file);
