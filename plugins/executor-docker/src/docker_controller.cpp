@@ -23,6 +23,8 @@ DockerController::DockerController(std::shared_ptr<Core> core, HandlePtr handle)
       task_(handle_->task) {}
 
 void DockerController::Run(Core::Step step, Core::Patience patience) {
+  // The agent runs `post_start` once it sees the process, and health may depend on that.
+  handle_->awaits_health = [this] { SetStatus(handle_->status, handle_->ports); };
   handle_->operation.Run(core_->Persist(*handle_, step, patience), [this](StepResult result) {
     SetStatus(handle_->status, handle_->ports);
     if (const auto& client = handle_->client; client && handle_->ended) {
@@ -63,6 +65,7 @@ void DockerController::Close(Function<void()> done) noexcept {
   Post([this] {
     Interrupt();
     handle_->progress = nullptr;
+    handle_->awaits_health = nullptr;
     if (handle_->client) handle_->client->SetOutcome(Status(Code::kAborted, "the task has ended"));
     core_->Forget(*handle_);
   });
@@ -97,10 +100,15 @@ std::shared_ptr<void> DockerController::Logs(bool follow, std::int64_t tail,
 
 void DockerController::OpenStream(Function<ChannelPtr(RunningContainer)> make,
                                   StreamOpened opened) {
-  Post([this, make = std::move(make), opened = std::move(opened)]() mutable {
+  auto open = [this, make = std::move(make), opened = std::move(opened)](const Look&) mutable {
     auto container = core_->Running(*handle_);
     if (!container.ok()) return opened(container.status());
     core_->pump().Open(make(*std::move(container)), std::move(opened));
+  };
+  Post([this, open = std::move(open)]() mutable {
+    if (handle_->looked || handle_->operation.busy()) return open({});
+    // After a restart of swarmd, `pre_stop` may come before the first operation.
+    handle_->operation.Run(core_->Find(*handle_), std::move(open));
   });
 }
 

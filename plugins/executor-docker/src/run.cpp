@@ -178,6 +178,7 @@ Async<StepResult> Core::AwaitHealth(Handle& handle) {
     if (look.view->health == Health::kNone || look.view->health == Health::kHealthy) {
       co_return StepResult::Ok();
     }
+    if (handle.awaits_health) handle.awaits_health();
     if (IsExcused(handle, *look.view)) {
       (void)co_await Pause(scope_, kExcusedPoll);
       continue;

@@ -46,8 +46,8 @@ Status ConvertHooks(Conversion& all, ServiceDraft& service) {
     return service.fields["environment"].Error(
         fmt::format("the variable {} has a name that is reserved for hooks; rename it", entry.key));
   }
-  for (const auto time : {model::HookTime::kPostStart, model::HookTime::kPreStop}) {
-    const std::string key(model::ComposeKeyOf(time));
+  for (const auto& [key, time] : {std::pair("post_start", model::HookTime::kPostStart),
+                                  std::pair("pre_stop", model::HookTime::kPreStop)}) {
     const Fields given = service.fields[key];
     if (given.items().size() > option::kPostStart.most) {
       return given.Error(fmt::format("{} has more than {} hooks; join some in a script",
