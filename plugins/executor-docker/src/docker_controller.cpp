@@ -23,8 +23,8 @@ DockerController::DockerController(std::shared_ptr<Core> core, HandlePtr handle)
       task_(handle_->task) {}
 
 void DockerController::Run(Core::Step step, Core::Patience patience) {
-  // The agent runs `post_start` once it sees the process, and health may depend on that.
-  handle_->awaits_health = [this] { SetStatus(handle_->status, handle_->ports); };
+  // The agent needs the process for `post_start` and for shared namespaces, also after a restart.
+  handle_->on_running = [this] { SetStatus(handle_->status, handle_->ports); };
   handle_->operation.Run(core_->Persist(*handle_, step, patience), [this](StepResult result) {
     SetStatus(handle_->status, handle_->ports);
     if (const auto& client = handle_->client; client && handle_->ended) {
@@ -65,7 +65,7 @@ void DockerController::Close(Function<void()> done) noexcept {
   Post([this] {
     Interrupt();
     handle_->progress = nullptr;
-    handle_->awaits_health = nullptr;
+    handle_->on_running = nullptr;
     if (handle_->client) handle_->client->SetOutcome(Status(Code::kAborted, "the task has ended"));
     core_->Forget(*handle_);
   });

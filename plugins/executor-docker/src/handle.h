@@ -50,8 +50,8 @@ struct Handle {
   const std::shared_ptr<const Dependencies> dependencies;
   std::shared_ptr<const pb::Task> task;
   Function<void(std::string)> progress;
-  // Called while a start waits for the health of a container that runs and is connected.
-  Function<void()> awaits_health;
+  // Called while an operation waits for a container that runs and is connected.
+  Function<void()> on_running;
   ImageChoice image;
   // The container of Docker Compose whose place the task takes.
   std::optional<swarmd::v1::EngineReport::Container> predecessor;

@@ -178,7 +178,7 @@ Async<StepResult> Core::AwaitHealth(Handle& handle) {
     if (look.view->health == Health::kNone || look.view->health == Health::kHealthy) {
       co_return StepResult::Ok();
     }
-    if (handle.awaits_health) handle.awaits_health();
+    if (handle.on_running) handle.on_running();
     if (IsExcused(handle, *look.view)) {
       (void)co_await Pause(scope_, kExcusedPoll);
       continue;
@@ -230,6 +230,7 @@ Async<StepResult> Core::Wait(Handle& handle) {
       if (!connected.status.ok()) co_return connected;
       continue;
     }
+    if (handle.on_running) handle.on_running();
     if (IsExcused(handle, *look.view)) {
       (void)co_await Pause(scope_, kExcusedPoll);
       continue;
