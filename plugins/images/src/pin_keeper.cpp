@@ -52,7 +52,7 @@ struct PinKeeper::Question {
            request.origin() == api::PinImageRequest::UNKNOWN;
   }
   // Whether the registry is asked if it has the offered image, instead of what the tag means.
-  bool ChecksOffer() const { return !pulls && (is_manager || is_only_copy) && OffersOldImage(); }
+  bool ChecksOffer() const { return !pulls && OffersOldImage(); }
   bool NodeHasImage(const std::string& digest) const {
     return digest == request.digest() || (known && known->digest() == digest && HasKnownId());
   }
@@ -67,8 +67,6 @@ struct PinKeeper::Question {
   api::PinImageRequest request;
   TaskPtr task;
   bool pulls = false;
-  // Whether the service has one task or has data, so that no other node's image competes.
-  bool is_only_copy = false;
   std::optional<api::Image> known = {};
   std::optional<std::string> registry_digest = {};  // absent until the registry has been asked
   UnaryReply reply;
@@ -98,8 +96,7 @@ std::string PinKeeper::Question::TrustedDigest(const api::ImagePin& pin) const {
   if (is_manager && is_pulled && confirmed.empty())
     return registry_digest || !request.has_other_digests() ? request.digest() : "";
   // If the digests differ, the tag has moved since the worker's pull, or the worker lies.
-  return is_pulled || confirmed == request.digest() || (!pulls && OffersOldImage()) ? confirmed
-                                                                                    : "";
+  return is_pulled || confirmed == request.digest() ? confirmed : "";
 }
 
 api::PinImageResponse PinKeeper::Question::Settle(api::ImagePin* pin) const {
@@ -183,8 +180,6 @@ void PinKeeper::Pin(const std::string& node, bool is_manager, const api::PinImag
   if (!pins) return question->reply(Payload::Of(api::PinImageResponse()));
   const auto service = view->Get<pb::Service>(task->service_id);
   question->pulls = PullsTag(model::Of(*task), *service);
-  question->is_only_copy =
-      service->spec().replicated().replicas() == 1 || model::Of(*task).WritesData();
   const api::ImagePin& pin = PinOf(*task, &*pins);
   const bool is_undecided = pin.digest().empty() && !pin.node_digests().contains(node) &&
                             question->TrustedDigest(pin).empty();

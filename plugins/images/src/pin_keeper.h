@@ -21,7 +21,8 @@ class PinKeeper {
   struct Parts {
     // Returns the image that a manager has loaded or pulled under this full name, or null.
     std::function<const api::Image*(const std::string& name)> known;
-    // Resolves the task's tag at its registry. The digest is empty if there is no answer.
+    // Resolves the task's tag at its registry, or confirms the digest in its name. The digest is
+    // empty if there is no answer.
     std::function<void(const pb::ContainerSpec& task, Function<void(std::string digest)> done)>
         ask_registry;
   };

@@ -21,6 +21,8 @@ void TagLookup::Ask(const pb::ContainerSpec& task, Function<void(std::string)> d
   auto reference = registry::ParseReference(task.image());
   if (!reference.ok() || settings_ == nullptr || host_.settings().GetString("pull") == "never")
     return done("");
+  // The client asks for the tag, whose place a digest may take in the URL.
+  if (!reference->digest.empty()) reference->tag = std::exchange(reference->digest, {});
   if (!client_) {
     const auto bind = [this](auto callback) { return context_.Bind(std::move(callback)); };
     client_ = std::make_unique<registry::Client>(
