@@ -134,9 +134,8 @@ std::vector<std::string> FilesThatStay(const std::vector<rollout::ServiceStep>& 
   for (const rollout::ServiceStep& step : steps) {
     for (const auto& [path, location] : LabelledLocations(step.spec)) {
       if (location.kind == MountLocation::Kind::kBind) {
-        users[fmt::format("{} is a live mount of {}, which a rollback cannot restore; check out "
-                          "the earlier version there",
-                          path, location.source)]
+        users[fmt::format("{} is a live mount of {}, which a rollback cannot restore", path,
+                          location.source)]
             .insert(step.name());
       } else if (location.kind == MountLocation::Kind::kCopiedVolume) {
         users[path + " gets its earlier files back, apart from those that tasks have changed"]
