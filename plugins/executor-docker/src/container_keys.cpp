@@ -137,6 +137,7 @@ void DescribeOffers(const json& info, engine::ApiVersion api, pb::NodeDescriptio
     }
   }
   if (api >= kAnnotationsSince) offers.emplace_back(privileges::kOffersAnnotations);
+  if (Text(At(info, "CgroupVersion")) == "1") offers.emplace_back(privileges::kOffersRealtime);
   if (!At(info, "CDISpecDirs").empty()) offers.emplace_back(privileges::kOffersCdi);
   conditions::Set(conditions::NodeFact::kOwnOffers, base::Join(offers, ","), out);
 }

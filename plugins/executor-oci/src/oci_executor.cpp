@@ -121,6 +121,9 @@ void OciExecutor::AddToDescription(pb::NodeDescription* description) const {
                   privileges::kOffersCdi, privileges::kOffersUmask);
   for (const auto& [name, path] : host_->runtimes)
     offers += fmt::format(",{}{}", privileges::kOffersRuntime, name);
+  const std::string budget = supervisor::ReadWhole(
+      "/sys/fs/cgroup/cpu/" + core()->rules().cgroup_parent + "/cpu.rt_runtime_us");
+  if (!budget.empty() && budget != "0\n") offers += fmt::format(",{}", privileges::kOffersRealtime);
   conditions::Set(conditions::NodeFact::kOwnOffers, offers, description);
   if (host_->usable.ok()) return;
   conditions::Set(conditions::NodeFact::kOwnOutage, host_->usable.message(), description);

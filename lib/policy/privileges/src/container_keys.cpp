@@ -196,6 +196,7 @@ std::vector<std::string> ContainerKeys::NeededOffers() const {
   std::vector<std::string> out;
   if (!runtime.empty()) out.push_back(std::string(kOffersRuntime) + runtime);
   if (umask) out.emplace_back(kOffersUmask);
+  if (cpu_rt_period > 0 || cpu_rt_runtime > 0) out.emplace_back(kOffersRealtime);
   if (!annotations.empty()) out.emplace_back(kOffersAnnotations);
   if (!cdi_devices.empty()) out.emplace_back(kOffersCdi);
   return out;
@@ -209,6 +210,10 @@ std::string HowToOffer(std::string_view offer) {
         offer.substr(kOffersRuntime.size()));
   }
   if (offer == kOffersCdi) return "With the executor docker, CDI must be on in the Docker Engine";
+  if (offer == kOffersRealtime) {
+    return "cpu_rt_runtime and cpu_rt_period need cgroup v1, with a budget in cpu.rt_runtime_us of "
+           "the containers' parent cgroup";
+  }
   if (offer == kOffersUmask) return "Only the executor oci can set a umask";
   return "With the executor docker, annotations need Docker Engine 24 or later";
 }

@@ -80,6 +80,7 @@ inline constexpr std::string_view kOffersRuntime = "runtime:";  // followed by a
 inline constexpr std::string_view kOffersExecutor = "executor:";
 inline constexpr std::string_view kOffersUmask = "umask";
 inline constexpr std::string_view kOffersAnnotations = "annotations";
+inline constexpr std::string_view kOffersRealtime = "realtime";
 inline constexpr std::string_view kOffersCdi = "cdi";
 // Returns a sentence, without its full stop, that says what a node needs for this offer.
 std::string HowToOffer(std::string_view offer);
