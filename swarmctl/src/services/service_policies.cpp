@@ -122,9 +122,11 @@ Status ApplyPolicies(ServiceVerb verb, const Flags& flags, pb::ServiceSpec* spec
     SWARM_RETURN_IF_ERROR(ApplyUpdate(flags, "rollback-", false, spec->mutable_rollback()));
   }
   // A flag replaces the defaults of a deployment.
-  option::Labels* labels = spec->mutable_annotations()->mutable_labels();
-  if (flags.Given("update-order")) option::kStopFirstWithData.Erase(labels);
-  if (flags.Given("restart-condition")) option::kRunOnce.Erase(labels);
+  const auto erase = [spec](const option::Declaration& label) {
+    if (model::Of(*spec).Has(label)) label.Erase(spec->mutable_annotations()->mutable_labels());
+  };
+  if (flags.Given("update-order")) erase(option::kStopFirstWithData);
+  if (flags.Given("restart-condition")) erase(option::kRunOnce);
   return ApplyRestart(verb, flags, spec);
 }
 
