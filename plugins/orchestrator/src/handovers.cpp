@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "model/namespaces.h"
 #include "model/service.h"
 #include "slots/handover.h"
 #include "succession.h"
@@ -52,6 +53,7 @@ bool ServesElsewhere(const std::string& service_id, const Reader& reader) {
 // is not start-first.
 bool MovesFirst(const pb::Service& service, const Task& next, const Task& old,
                 const Reader& reader) {
+  if (!model::AllowsOverlap(model::Of(old))) return false;
   const bool is_up_to_date = IsUpToDate(service, old, reader);
   if (is_up_to_date && model::Of(service).MovesWithoutGap()) return true;
   // During a paused update, the successor keeps the earlier version.
