@@ -7,6 +7,7 @@
 #include "errors.h"
 #include "model/service.h"
 #include "privileges/grant.h"
+#include "service/release_records.h"
 #include "swarm/known_labels.h"
 #include "swarm/plugin.h"
 
@@ -34,6 +35,27 @@ Status RefusePrivileges(const ServiceRequest& request) {
                                          ExecutorOfTasks(request));
 }
 
+// Earlier releases stored misspelt labels, which must not prevent a rollback to such a service, its
+// restore from a backup, or a one-off job that copies it.
+Status RefuseNewLabelMistakes(const ServiceRequest& request, const pb::ServiceSpec* previous,
+                              const services::LabelList& known) {
+  if (model::Of(request.spec).IsOneOff()) return Status::Ok();
+  Status status = services::CheckOwnLabels(request.spec, &known, {request.stored, previous});
+  if (status.ok() || request.objects == nullptr) return status;
+  const auto excuse_by = [&](const pb::ServiceSpec& kept) {
+    if (!status.ok() && kept.annotations().name() == request.spec.annotations().name() &&
+        services::CheckOwnLabels(request.spec, &known, {request.stored, &kept}).ok())
+      status = Status::Ok();
+  };
+  // A restore is a release without a history. A deployment was checked before its release began.
+  const std::string stack = model::StackOf(request.spec.annotations());
+  if (const auto running = services::kRollouts.Get(*request.objects, kit::DerivedId(stack))) {
+    for (const auto& step : running->request().plan().steps()) excuse_by(step.spec());
+  }
+  if (!status.ok()) services::ForEachKeptSpec(*request.objects, excuse_by);
+  return status;
+}
+
 }  // namespace
 
 AdmissionProviders::AdmissionProviders(InstanceContext& context)
@@ -58,8 +80,7 @@ AdmissionProviders::AdmissionProviders(InstanceContext& context)
 Status AdmissionProviders::Check(const ServiceRequest& request,
                                  const pb::ServiceSpec* previous) const {
   for (Admission* provider : providers_) SWARM_RETURN_IF_ERROR(provider->Check(request));
-  SWARM_RETURN_IF_ERROR(
-      services::CheckOwnLabels(request.spec, &labels_, {request.stored, previous}));
+  SWARM_RETURN_IF_ERROR(RefuseNewLabelMistakes(request, previous, labels_));
   return privileges_decided_ ? Status::Ok() : RefusePrivileges(request);
 }
 

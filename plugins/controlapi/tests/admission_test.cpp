@@ -11,6 +11,7 @@
 #include "peers/previous_release.h"
 #include "secret_driver/drivers.h"
 #include "service/label_warnings.h"
+#include "service/release_records.h"
 #include "swarm/admission.h"
 #include "swarm/known_labels.h"
 #include "validation/writes.h"
@@ -110,6 +111,31 @@ TEST_F(AdmissionTest, AValidationAlsoAsksTheAdmissionPlugins) {
       Call<validation::Response>("/swarmd.v1.Deployments/ValidateDeployment", request).value();
   ASSERT_EQ(answer.refusals_size(), 1);
   EXPECT_EQ(validation::StatusOf(answer.refusals(0)), kRefused);
+}
+
+TEST_F(AdmissionTest, AMisspeltLabelPreventsNoRollbackRestoreOrOneOffJob) {
+  const auto misspelt = [](const std::string& name) {
+    pb::ServiceSpec spec = ASpec(name);
+    auto& labels = *spec.mutable_annotations()->mutable_labels();
+    labels["com.docker.stack.namespace"] = "shop";
+    labels["swarm.shedule"] = "@daily";
+    return spec;
+  };
+  swarmd::v1::Release release;
+  *(*release.mutable_services())["earlier"].mutable_spec() = misspelt("earlier");
+  swarmd::v1::StoredRollout restore;
+  *restore.mutable_request()->mutable_plan()->add_steps()->mutable_spec() = misspelt("restored");
+  Write([&](Transaction& tx) {
+    SWARM_RETURN_IF_ERROR(services::kReleases.Put(tx, services::ReleaseKey("shop", 1), release));
+    return services::kRollouts.Put(tx, kit::DerivedId("shop"), restore);
+  });
+  EXPECT_EQ(Create(misspelt("new")).status().code(), Code::kInvalidArgument);
+  EXPECT_EQ(Update(Create(ASpec("earlier")).value(), misspelt("earlier")).status(), Status::Ok());
+  EXPECT_EQ(Create(misspelt("restored")).status(), Status::Ok());
+  pb::ServiceSpec job = misspelt("job");
+  job.mutable_replicated_job();
+  (*job.mutable_annotations()->mutable_labels())["swarm.run-of"] = "earlier";
+  EXPECT_EQ(Create(job).status(), Status::Ok());
 }
 
 TEST_F(AdmissionTest, AMigratedProcessKeepsItsExecutorIfAClientReplacesAllLabels) {
