@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,13 +31,15 @@ bool WasDeletedFromFiles(const convert::Stack& stack, const pb::Service& orphan)
   });
 }
 
-// Two projects get the same stack if their folders have the same name.
-bool SharesNothingWithStack(const rollout::ServicePlan& plan) {
-  return std::ranges::none_of(plan.services, [&plan](const rollout::ServiceStep& step) {
+// Two projects get the same stack if their folders have the same name. A service without a known
+// file proves nothing, because an earlier release let such projects share a stack.
+bool SharesNothingWithStack(const convert::Stack& stack, const rollout::ServicePlan& plan) {
+  return std::ranges::none_of(plan.services, [&](const rollout::ServiceStep& step) {
     const auto has_its_image = [&step](const pb::Service* orphan) {
       return rollout::HaveSameTag(orphan->spec(), step.spec);
     };
-    return step.stored != nullptr || std::ranges::any_of(plan.orphans, has_its_image);
+    if (step.stored == nullptr) return std::ranges::any_of(plan.orphans, has_its_image);
+    return stack.origins.removes_orphans || model::Of(*step.stored).Has(option::kDefinedIn);
   });
 }
 
@@ -62,11 +65,29 @@ void KeepServicesOfOtherFiles(const convert::Stack& stack, rollout::ServicePlan*
     }
     return !is_deleted;
   });
-  if (deleted.empty() || !SharesNothingWithStack(*plan)) return;
+  if (deleted.empty() || !SharesNothingWithStack(stack, *plan)) return;
   plan->errors.push_back(fmt::format(
-      "these files share no service and no image with stack {}, and would remove {}; if they are "
-      "another project, give the stack another name, or else add --prune",
+      "these files would remove {1} from stack {0}, but may be another project; if so, give the "
+      "stack or the file another name, or else add --prune",
       stack.name, Shortened(Join(deleted, ", "), 200)));
+}
+
+void RelabelMovedServices(const convert::Stack& stack, rollout::ServicePlan* plan) {
+  std::set<std::string> in_use = stack.origins.files;
+  for (const pb::Service* bystander : plan->bystanders)
+    in_use.emplace(model::Of(*bystander).Value(option::kDefinedIn));
+  for (auto&& [step, wanted] :
+       std::views::zip(plan->services, stack.services | std::views::values)) {
+    if (step.action != rollout::Action::kNone) continue;
+    const model::Service stored = model::Of(*step.stored);
+    const auto from = stored.Get(option::kDefinedIn);
+    const auto to = model::Of(wanted.spec).Get(option::kDefinedIn);
+    const bool would_run = stored.IsJob() && !stored.RunsOnlyOnSchedule();
+    if (!from || !to || from == to || would_run || !in_use.contains(std::string(*from))) continue;
+    option::kDefinedIn.Set(step.spec.mutable_annotations()->mutable_labels(), *to);
+    step.action = rollout::Action::kUpdate;
+    step.description.push_back(fmt::format("it has moved from {} to {}", *from, *to));
+  }
 }
 
 }  // namespace swarm::ctl

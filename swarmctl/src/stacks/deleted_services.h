@@ -14,4 +14,8 @@ void LabelDefiningFiles(convert::Stack* stack);
 // error if the files seem to be those of another project.
 void KeepServicesOfOtherFiles(const convert::Stack& stack, rollout::ServicePlan* plan);
 
+// Updates the otherwise unchanged services that have left a file which is still in use. That file's
+// next deployment would remove them. Call it once the plan's bystanders are known.
+void RelabelMovedServices(const convert::Stack& stack, rollout::ServicePlan* plan);
+
 }  // namespace swarm::ctl

@@ -233,6 +233,7 @@ class Planner {
       if (IsServiceOf(stack_.name, *service)) plan_.orphans.push_back(service);
     }
     if (!prune_) KeepServicesOfOtherFiles(stack_, &plan_);
+    RelabelMovedServices(stack_, &plan_);
   }
 
   // A node creates an anonymous volume with its service's first task, which starts after the steps.

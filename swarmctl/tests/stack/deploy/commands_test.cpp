@@ -458,10 +458,26 @@ TEST_F(StackCommandTest, OnlyAServiceThatWasDeletedFromItsFileIsRemoved) {
 TEST_F(StackCommandTest, TheFilesOfAnotherProjectRemoveNothing) {
   Deploy("services: {web: {image: shop}}");
   EXPECT_THAT(Deploy("services: {wiki: {image: wiki}}").err,
-              HasSubstr("share no service and no image with stack s, and would remove s_web"));
+              HasSubstr("would remove s_web from stack s, but may be another project"));
   EXPECT_THAT(written_, IsEmpty());
   EXPECT_THAT(Deploy("services: {renamed: {image: shop}}", {"--dry-run"}).out,
               HasSubstr("service s_web would be removed"));
+}
+
+TEST_F(StackCommandTest, ProjectsThatSharedAStackBeforeAnUpgradeDoNotRemoveEachOther) {
+  Deploy("services: {web: {image: shop}, wiki: {image: wiki}}");
+  option::kDefinedIn.Erase(
+      services_["s_wiki"].mutable_spec()->mutable_annotations()->mutable_labels());
+  EXPECT_THAT(Deploy("services: {wiki: {image: wiki}}").err, HasSubstr("may be another project"));
+  EXPECT_THAT(written_, IsEmpty());
+}
+
+TEST_F(StackCommandTest, AServiceThatHasMovedToAnotherFileIsNotRemoved) {
+  Deploy("services: {a: {image: i}, b: {image: i}}");
+  files_["/b.yaml"] = "services: {b: {image: i}}";
+  EXPECT_EQ(Run({"stack", "deploy", "-c", "/b.yaml", "s", "--wait=false"}).exit_code, 0);
+  EXPECT_THAT(Deploy("services: {a: {image: i}}", {"--dry-run"}).out,
+              HasSubstr("service s_b is not in the files, and stays"));
 }
 
 TEST_F(StackCommandTest, ARenamedFileChangesNoService) {
