@@ -45,16 +45,25 @@ void AddGenericResources(const pb::Task& task, json* env) {
   }
 }
 
-void AddCommand(const pb::ContainerSpec& spec, json* body) {
-  if (spec.command_size() > 0) (*body)["Entrypoint"] = List(spec.command());
+bool DropsImagesEntrypoint(const pb::Task& task) {
+  return model::Of(task).MembersOf(option::kContainerKey).contains("entrypoint");
+}
+
+// With an empty list as the entrypoint, the engine still takes the image's command.
+void AddCommand(const pb::Task& task, json* body) {
+  const pb::ContainerSpec& spec = task.spec().container();
+  if (spec.command_size() > 0 || DropsImagesEntrypoint(task))
+    (*body)["Entrypoint"] = List(spec.command());
   if (spec.args_size() > 0) (*body)["Cmd"] = List(spec.args());
 }
 
 // What the container runs: the service's words, and where it has none the image's. Arguments of an
 // image belong to its own entrypoint.
-json CommandOf(const pb::ContainerSpec& spec, const StartGate& gate) {
+json CommandOf(const pb::Task& task, const StartGate& gate) {
+  const pb::ContainerSpec& spec = task.spec().container();
   const bool own_entrypoint = spec.command_size() > 0;
-  json out = own_entrypoint ? List(spec.command()) : List(gate.entrypoint);
+  json out =
+      own_entrypoint || DropsImagesEntrypoint(task) ? List(spec.command()) : List(gate.entrypoint);
   // This is how one asks for no entrypoint.
   if (out == json::array({""})) out = json::array();
   const json arguments =
@@ -65,7 +74,7 @@ json CommandOf(const pb::ContainerSpec& spec, const StartGate& gate) {
 
 // The container gets a network namespace of its own, and a program that waits until the node has
 // connected it.
-void AddGate(const pb::ContainerSpec& spec, const StartGate& gate, json* body) {
+void AddGate(const pb::Task& task, const StartGate& gate, json* body) {
   json& host = (*body)["HostConfig"];
   host["NetworkMode"] = "none";
   host.erase("PortBindings");
@@ -75,7 +84,7 @@ void AddGate(const pb::ContainerSpec& spec, const StartGate& gate, json* body) {
                             {"Source", gate.program},
                             {"Target", attachment::kGateProgram},
                             {"ReadOnly", true}});
-  json command = CommandOf(spec, gate);
+  json command = CommandOf(task, gate);
   // The engine refuses a container without a command, and says so best itself.
   if (command.empty()) return;
   (*body)["Entrypoint"] = json::array({attachment::kGateProgram, attachment::kGatePipe});
@@ -155,7 +164,7 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   json env = List(spec.env());
   AddGenericResources(task, &env);
   if (!env.empty()) body["Env"] = std::move(env);
-  AddCommand(spec, &body);
+  AddCommand(task, &body);
   if (!spec.hostname().empty()) body["Hostname"] = spec.hostname();
   if (!spec.dir().empty()) body["WorkingDir"] = spec.dir();
   if (!spec.user().empty()) body["User"] = spec.user();
@@ -168,7 +177,7 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (spec.open_stdin() && model::Of(task).IsOneOff()) body["StdinOnce"] = true;
   if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck());
   AddPorts(task, &body);
-  if (context.gate) AddGate(spec, *context.gate, &body);
+  if (context.gate) AddGate(task, *context.gate, &body);
   const auto networks = context.gate ? context.gate->engine_networks : NetworksOf(task);
   AddFirstNetwork(networks, &body);
   if (model::Of(task).HasNoNetwork()) {

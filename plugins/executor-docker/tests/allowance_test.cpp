@@ -77,6 +77,16 @@ TEST(AllowanceTest, ContainerKeysAreTranslatedIntoTheHostConfig) {
   EXPECT_FALSE(CreateBody(TaskWithLabel("swarm.container.umask", "027"), {}).ok());
 }
 
+TEST(AllowanceTest, TheImagesCommandCanRunWithoutItsEntrypoint) {
+  const pb::Task task = TaskWithLabel("swarm.container.entrypoint", "none");
+  CreateContext context;
+  EXPECT_EQ(CreateBody(task, context).value()["Entrypoint"], json::array());
+  context.gate = StartGate();
+  context.gate->entrypoint = {"entry"};
+  context.gate->command = {"cmd"};
+  EXPECT_EQ(CreateBody(task, context).value()["Cmd"], json::array({"cmd"}));
+}
+
 TEST(AllowanceTest, PrivilegesAreTranslatedIntoTheHostConfig) {
   pb::Task task = TaskWithLabel("swarm.devices", "/dev/ttyUSB0:/dev/tty0:rw");
   auto& labels = *task.mutable_service_annotations()->mutable_labels();

@@ -40,6 +40,9 @@ TEST_F(ContainerSetupTest, TheCommandIsComposedAsByAnEngine) {
   EXPECT_EQ(command({}, {"arg"}), (Strings{"entry", "arg"}));
   EXPECT_EQ(command({"own"}, {}), Strings{"own"});
   EXPECT_EQ(command({""}, {"arg"}), Strings{"arg"});
+  (*container().mutable_labels())["swarm.container.entrypoint"] = "none";
+  EXPECT_EQ(command({}, {}), Strings{"cmd"});
+  EXPECT_EQ(command({}, {"arg"}), Strings{"arg"});
 }
 
 TEST_F(ContainerSetupTest, TheServiceCanTurnOffTheImagesHealthCheck) {

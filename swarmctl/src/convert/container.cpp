@@ -24,11 +24,9 @@ Status ConvertCommand(Conversion& all, ServiceDraft& service) {
   // An empty `entrypoint` clears the image's entrypoint, but an empty field in the spec would keep
   // it. So make `command` the entrypoint.
   if (entrypoint && out.command().empty()) out.mutable_command()->Swap(out.mutable_args());
-  if (entrypoint && out.command().empty()) {
-    return entrypoint.Error(service.Path("entrypoint") +
-                            " is empty, and needs a command; add the image's command as `command`");
-  }
-  return Status::Ok();
+  if (!entrypoint || !out.command().empty()) return Status::Ok();
+  // Only the node knows the image's command.
+  return SetContainerKey(service, entrypoint, "entrypoint", "none");
 }
 
 void ConvertEnvironment(const Fields& environment, pb::ContainerSpec* out) {

@@ -119,13 +119,22 @@ Status ConvertPorts(Conversion& all, ServiceDraft& service) {
   if (mode == "host" || mode == "none") return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(auto ports, ToPorts(given, all.ports));
   all.ports += ports.size();
-  for (const auto& one : ports) {
-    if (one.addresses.size() > 1 && std::ranges::contains(one.addresses, "::1")) {
+  bool has_both_loopbacks = false;
+  for (auto& one : ports) {
+    // Clients of `localhost` also try 127.0.0.1.
+    if (std::ranges::contains(one.addresses, "127.0.0.1") && std::erase(one.addresses, "::1") > 0)
+      has_both_loopbacks = true;
+    // On its own networks, a Docker Engine serves ::1 with a proxy.
+    if (mode.empty() && std::ranges::contains(one.addresses, "::1")) {
       return given.Error(service.Path("ports") +
-                         ": the kernel forwards nothing from ::1; remove that entry, because "
-                         "clients of localhost also try 127.0.0.1");
+                         ": the kernel forwards nothing from ::1; publish the port at 127.0.0.1");
     }
     *service.out.spec.mutable_endpoint()->add_ports() = one.port;
+  }
+  if (has_both_loopbacks) {
+    all.Warn(given, service.Path("ports") +
+                        ": a port at both 127.0.0.1 and ::1 is open only at 127.0.0.1, because the "
+                        "kernel forwards nothing from ::1");
   }
   const std::string addresses = privileges::FormatAddresses(ports);
   if (!addresses.empty()) option::kPublishAddress.Set(service.labels(), addresses);

@@ -227,8 +227,7 @@ class Values:
             "labels": lambda: self.pairs("labels", LABELS),
             "annotations": lambda: self.pairs("annotations", LABELS),
             "sysctls": lambda: self.one({"net.core.somaxconn": self.value(1024)}, ["net.ipv4.ip_forward=1"]),
-            # swarmctl refuses an empty one, unless the service has a command.
-            "entrypoint": lambda: self.command() or ["init"],
+            "entrypoint": self.command,
             "ports": lambda: [self.port(target) for target in self.some([80, 90, 443])],
             "expose": lambda: self.some([3000, "4000", "5000/udp"]),
             "volumes": lambda: [self.mount(target) for target in self.some(["/data", "/etc/app", "/cache"])],

@@ -1,14 +1,17 @@
 #include "supervisor/image_defaults.h"
 
 #include "model/paths.h"
+#include "model/service.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::supervisor {
 namespace {
 
-void MergeCommand(const images::ImageConfig& image, pb::ContainerSpec* spec) {
+void MergeCommand(const images::ImageConfig& image, bool drops_entrypoint,
+                  pb::ContainerSpec* spec) {
   if (spec->command_size() == 0) {
-    spec->mutable_command()->Assign(image.entrypoint.begin(), image.entrypoint.end());
+    if (!drops_entrypoint)
+      spec->mutable_command()->Assign(image.entrypoint.begin(), image.entrypoint.end());
     // The image's CMD applies only together with the image's own entrypoint.
     if (spec->args_size() == 0) spec->mutable_args()->Assign(image.cmd.begin(), image.cmd.end());
   }
@@ -32,7 +35,8 @@ void MergeHealthCheck(const pb::HealthConfig& image, pb::HealthConfig* own) {
 
 pb::Task WithImageDefaults(pb::Task task, const images::ImageConfig& image) {
   pb::ContainerSpec& spec = *task.mutable_spec()->mutable_container();
-  MergeCommand(image, &spec);
+  MergeCommand(image, model::Of(task).MembersOf(option::kContainerKey).contains("entrypoint"),
+               &spec);
   std::vector<std::string> environment;
   if (spec.tty()) environment.emplace_back("TERM=xterm");
   environment.insert(environment.end(), image.env.begin(), image.env.end());

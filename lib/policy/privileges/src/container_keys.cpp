@@ -122,6 +122,7 @@ std::string ReadMember(std::string_view member, const std::string& value, Contai
     return unless(IsWordWith(value, "-._") && value.size() <= 64,
                   "use a name such as example.com, of at most 64 characters");
   }
+  if (member == "entrypoint") return unless(value == "none", "use none, or leave it out");
   if (member == "runtime") {
     out->runtime = value;
     return unless(IsWordWith(value, "-._"), "use a name such as runsc");

@@ -16,7 +16,7 @@ TEST_F(ConvertTest, AnEmptyEntrypointOverridesTheImagesEntrypoint) {
   const auto container = Container("entrypoint: [], command: run it");
   EXPECT_THAT(container.command(), ElementsAre("run", "it"));
   EXPECT_THAT(container.args(), IsEmpty());
-  EXPECT_THAT(ErrorOf(Web("entrypoint: ''")), HasSubstr("entrypoint is empty"));
+  EXPECT_EQ(Container("entrypoint: ''").labels().at("swarm.container.entrypoint"), "none");
 }
 
 TEST_F(ConvertTest, PortsWithAnAddressAreOpenThereOnly) {
@@ -35,7 +35,10 @@ TEST_F(ConvertTest, PortsCanHaveSeveralAddresses) {
   ASSERT_EQ(spec.endpoint().ports_size(), 4);
   EXPECT_EQ(spec.endpoint().ports(1).publish_mode(), pb::PortConfig::INGRESS);
   EXPECT_EQ(Spec("ports: ['0.0.0.0:80:80', '[::]:80:80']").endpoint().ports_size(), 1);
-  EXPECT_THAT(ErrorOf(Web("ports: ['127.0.0.1:80:80', '[::1]:80:80']")), HasSubstr("from ::1"));
+  EXPECT_EQ(AddressLabel(Spec("ports: ['127.0.0.1:80:80', '[::1]:80:80']")), "127.0.0.1");
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("open only at 127.0.0.1")));
+  EXPECT_THAT(ErrorOf(Web("ports: ['[::1]:80:80']")), HasSubstr("from ::1"));
+  EXPECT_EQ(AddressLabel(Spec("network_mode: bridge, ports: ['[::1]:80:80']")), "::1");
   EXPECT_EQ(AddressLabel(Spec("ports: ['127.0.0.1:80:80', '10.0.0.1:80:81']")),
             "80:81=10.0.0.1,80:80=127.0.0.1");
   for (const std::string other : {"127.0.0.1:80:81", "80:81"}) {
