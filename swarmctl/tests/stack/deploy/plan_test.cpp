@@ -321,8 +321,8 @@ TEST_F(PlanTest, AllErrorsAreFoundWithTheirLines) {
     return AllOf(HasSubstr("c.yaml:" + line + ":"), HasSubstr(text));
   };
   EXPECT_THAT(plan.errors,
-              ElementsAre(error("6", "network far is external and does not exist"),
-                          error("7", "plugin nothing not supported"),
+              ElementsAre(error("7", "plugin nothing not supported"),
+                          error("6", "network far is external and does not exist"),
                           error("9", "secret gone is external and does not exist"),
                           error("11", "less than 1024000 bytes"),
                           error("2", "services.ab-: service s_ab-: name must be valid"),
