@@ -513,6 +513,7 @@ TEST_F(SharingTest, ACopyOfAProjectsFilesLastsWhileAServiceNeedsIt) {
   for (const char* name : {"used", "unused"}) {
     images::ImageInfo info = InfoOf(name, name, true);
     info.files_digest = "files";
+    info.loaded_here = true;
     manager.store.Add(info, name);
     api::PublishImagesRequest request;
     *request.add_images() = ToImage(info);
