@@ -34,13 +34,17 @@ bool WasDeletedFromFiles(const convert::Stack& stack, const pb::Service& orphan)
 // Two projects get the same stack if their folders have the same name. A service without a known
 // file proves nothing, because an earlier release let such projects share a stack.
 bool SharesNothingWithStack(const convert::Stack& stack, const rollout::ServicePlan& plan) {
-  return std::ranges::none_of(plan.services, [&](const rollout::ServiceStep& step) {
-    const auto has_its_image = [&step](const pb::Service* orphan) {
-      return rollout::HaveSameTag(orphan->spec(), step.spec);
-    };
-    if (step.stored == nullptr) return std::ranges::any_of(plan.orphans, has_its_image);
-    return stack.origins.removes_orphans || model::Of(*step.stored).Has(option::kDefinedIn);
-  });
+  const auto is_of_these_files = [&stack](const rollout::ServiceStep& step) {
+    return step.stored != nullptr &&
+           (stack.origins.removes_orphans || model::Of(*step.stored).Has(option::kDefinedIn));
+  };
+  const auto is_renamed = [&plan](const pb::Service* orphan) {
+    return std::ranges::any_of(plan.services, [orphan](const rollout::ServiceStep& step) {
+      return step.stored == nullptr && rollout::HaveSameTag(orphan->spec(), step.spec);
+    });
+  };
+  return std::ranges::none_of(plan.services, is_of_these_files) &&
+         !std::ranges::all_of(plan.orphans, is_renamed);
 }
 
 }  // namespace

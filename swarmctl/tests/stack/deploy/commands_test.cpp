@@ -480,6 +480,12 @@ TEST_F(StackCommandTest, AServiceThatHasMovedToAnotherFileIsNotRemoved) {
               HasSubstr("service s_b is not in the files, and stays"));
 }
 
+TEST_F(StackCommandTest, OneImageInCommonDoesNotMakeTwoProjectsOne) {
+  Deploy("services: {web: {image: shop}, db: {image: postgres}}");
+  EXPECT_THAT(Deploy("services: {wiki: {image: wiki}, pg: {image: postgres}}").err,
+              HasSubstr("may be another project"));
+}
+
 TEST_F(StackCommandTest, ARenamedFileChangesNoService) {
   Deploy("services: {a: {image: i}}");
   files_["/new.yaml"] = files_["/c.yaml"];
