@@ -16,6 +16,8 @@ class SidecarsTest : public SchedulerWorld {
     for (const char* id : {"n1", "n2", "n3"}) {
       world_.AddNode(id, [](pb::Node& node) {
         auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+        node.mutable_description()->mutable_engine()->set_engine_version("oci");
+        labels["swarm.agent-version"] = "0.6.0";
         labels["swarm.executors"] = "oci";
         labels["swarm.features"] = model::KnownFeatures();
       });
@@ -55,6 +57,7 @@ TEST_F(SidecarsTest, JoinersWaitForTheirOwnersAndFollowThemSlotBySlot) {
 TEST_F(SidecarsTest, AnOwnerReturnsToItsJoinerUnlessThatNodeIsDrained) {
   AddTasks("s_vpn", 1, "vpn");
   AddTasks("s_app", 1, "app");
+  ASSERT_NE(NodeOf("app0"), "") << Error("app0");
   Retire("vpn0");
   AddTasks("s_vpn", 1, "second");
   EXPECT_EQ(NodeOf("second0"), NodeOf("app0"));
