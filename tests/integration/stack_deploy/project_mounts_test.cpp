@@ -261,11 +261,13 @@ TEST_F(StackMountsTest, HooksRunInTheTaskAndASidecarSeesItsAnonymousVolume) {
     image: tool:1
     command: [sleep, '1000']
     stop_grace_period: 0s
+    network_mode: none
     volumes_from: ['db:ro']
   db:
     image: tool:1
     command: [sleep, '1000']
     stop_grace_period: 0s
+    network_mode: none
     volumes: [/data]
     healthcheck: {test: 'test -e /tmp/ready', interval: 1h, start_period: 1m, start_interval: 100ms}
     post_start: [{command: [sh, -c, 'echo start $$V >> /data/log; mkdir -p /tmp; touch /tmp/ready']}]
