@@ -61,6 +61,13 @@ pb::NetworkSpec OnEngine(pb::NetworkSpec spec, std::string_view node_id,
   return spec;
 }
 
+// Whether containers see an overlay as they would see a bridge with this option.
+bool IsTrueOfOverlay(const std::string& option, const std::string& value) {
+  if (option == "enable_icc" || option == "enable_ip_masquerade") return value == "true";
+  if (option == "host_binding_ipv4") return value == "0.0.0.0";
+  return option == "name" || (option == "default_bridge" && value == "false");
+}
+
 }  // namespace
 
 void NetworkPlanner::Refuse(const std::string& where, const std::string& text) {
@@ -283,8 +290,12 @@ pb::NetworkSpec NetworkPlanner::ForCluster(const std::string& where, pb::Network
     if (option.first.starts_with("com.docker.network.bridge.")) dropped.insert(option.first);
   }
   for (const std::string& name : dropped) {
+    if (!IsTrueOfOverlay(name.substr(name.rfind('.') + 1), options.at(name))) {
+      Refuse(where, name +
+                        " cannot work, because the network is an overlay in a cluster; use "
+                        "`internal`, separate networks, or addresses under `ports`");
+    }
     options.erase(name);
-    Warn(where, name + " has no effect, because the network is an overlay in a cluster");
   }
   return spec;
 }

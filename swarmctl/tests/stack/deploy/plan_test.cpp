@@ -102,6 +102,16 @@ class PlanTest : public testing::Test {
   std::set<std::string> renewed_;  // the keys of the services that get their tags' newest images
 };
 
+TEST_F(PlanTest, AnOptionOfABridgeThatAnOverlayLacksIsRefused) {
+  const auto errors = [this](const std::string& option) {
+    return PlanFor(Web("") + "networks: {default: {driver: bridge, driver_opts: " +
+                   "{com.docker.network.bridge." + option + "}}}")
+        .errors;
+  };
+  EXPECT_THAT(errors("name: br-shop"), IsEmpty());
+  EXPECT_THAT(errors("enable_icc: 'false'"), ElementsAre(HasSubstr("enable_icc cannot work")));
+}
+
 TEST_F(PlanTest, ABridgeBecomesAnOverlayUnlessItExists) {
   const std::string file = Web("") + "networks: {default: {driver: bridge}}";
   EXPECT_EQ(PlanFor(file).networks.at(0).spec.driver_config().name(), "overlay");
@@ -167,7 +177,7 @@ TEST_F(PlanTest, ARollbackOnlyWarnsOfAServiceThatRunsNowhere) {
   const Plan rollback =
       CompleteRollbackPlan(static_cast<const rollout::ServicePlan&>(deployment), state_);
   EXPECT_THAT(rollback.obstacles, IsEmpty());
-  EXPECT_THAT(rollback.warnings, testing::Contains(HasSubstr("GPUs")));
+  EXPECT_THAT(rollback.warnings, testing::Contains(HasSubstr("gpus")));
 }
 
 TEST_F(PlanTest, OnePortNumberAtTwoAddressesNeedsTwoNodes) {
