@@ -2,7 +2,8 @@ set(rights src/rights/client.cpp src/rights/pool_policy.cpp src/rights/records.c
   src/rights/remote_tls.cpp src/rights/route_rules.cpp)
 set(tasks src/tasks/archive.cpp src/tasks/container_events.cpp src/tasks/container_list.cpp
   src/tasks/container_routes.cpp src/tasks/container_view.cpp src/tasks/exec.cpp src/tasks/stats.cpp
-  src/tasks/compose_names.cpp src/tasks/hostnames.cpp src/tasks/own_containers.cpp src/tasks/processes.cpp src/tasks/task_container.cpp src/tasks/task_streams.cpp)
+  src/tasks/compose_names.cpp src/tasks/hostnames.cpp
+  src/tasks/missed_starts.cpp src/tasks/own_containers.cpp src/tasks/processes.cpp src/tasks/task_container.cpp src/tasks/task_streams.cpp)
 set(images src/images/image_names.cpp src/images/image_routes.cpp src/images/image_transfers.cpp
   src/images/image_views.cpp src/images/stored_image.cpp)
 swarm_add_plugin(dockerapi

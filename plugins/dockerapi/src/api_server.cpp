@@ -107,6 +107,7 @@ void ApiServer::RouteRequest(Request& head, std::function<void(http::Route)> go)
   // Check the filters here, because the request may go to an engine without being parsed.
   const Status filters = Filters::CheckNotBlank(head.Query("filters"));
   if (!filters.ok()) return go({.refusal = WithApiHeaders(ErrorResponse(filters))});
+  missed_starts_.Apply(&head, api_->clock.Now());
   if (!IsForEngines(head)) return go({});
   scope_.loop()->Post([this, &head, go = std::move(go)]() mutable {
     scope_.Spawn(RouteToEngines(*api_, head, std::move(go)));

@@ -8,6 +8,7 @@
 #include "api.h"
 #include "swarm/engine_pool.h"
 #include "swarm/registries.h"
+#include "tasks/missed_starts.h"
 
 namespace swarm::dockerapi {
 
@@ -69,6 +70,7 @@ class ApiServer {
   std::unique_ptr<Attachments> attachments_;
   std::unique_ptr<Execs> execs_;
   std::unique_ptr<Api> api_;
+  MissedStarts missed_starts_;
   // The parts of Api::without_engines. They have no engines, tasks or attachments.
   std::unique_ptr<Engines> no_engines_;
   std::unique_ptr<NodeTasks> no_tasks_;
