@@ -18,7 +18,7 @@ WITHDRAWN = RELEASE.parent / "withdrawn.txt"
 def frozen_lines(kind):
     lines = (RELEASE / f"{kind}.txt").read_text(encoding="utf-8").splitlines()
     gone = tuple(line.partition(" ")[2] + end for line in WITHDRAWN.read_text(encoding="utf-8").splitlines()
-                 if line.startswith(kind + " ") for end in ":.")
+                 if line.startswith(kind + " ") for end in ":. ")
     return {line for line in lines if not line.startswith(gone)}
 
 
