@@ -20,7 +20,7 @@ if(SWARM_FUZZERS)
   # These have much code behind them, and each input goes through sockets.
   set(long_fuzzers docker_route engine_answer)
   foreach(parser ${long_fuzzers} yaml pem key_file token constraint wishes cron prometheus template generic message engine container_log
-      gossip http2 domain privileges registry compose docker_request image supervisor raw_call copy_archive)
+      gossip http2 domain privileges registry compose docker_request image supervisor raw_call copy_archive mounts)
     add_executable(fuzz_${parser} fuzzer.cpp)
     target_compile_definitions(fuzz_${parser} PRIVATE SWARM_FUZZ_PARSER="${parser}")
     target_link_libraries(fuzz_${parser} PRIVATE swarm_fuzz_parsers -fsanitize=fuzzer)

@@ -10,6 +10,9 @@ namespace swarm::fuzz {
 
 // Compose files, as swarmctl reads them.
 void ComposeFile(std::string_view input);
+// The kernel's tables of mounts, and the lists of a copied volume's files, which tasks can write.
+void ProjectMounts(std::string_view input);
+std::vector<std::string> ProjectMountsSeeds();
 // Targets, filters and bodies of Docker's HTTP API.
 void DockerRequest(std::string_view input);
 // Requests to dockerapi's real routes: "METHOD target", a line break and a body. If the input

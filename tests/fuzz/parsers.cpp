@@ -321,6 +321,7 @@ const std::vector<Parser>& Parsers() {
       {"supervisor", SupervisorText, SupervisorTextSeeds()},
       {"raw_call", RawCallAnswer, RawCallAnswerSeeds()},
       {"copy_archive", CopyArchive, CopyArchiveSeeds()},
+      {"mounts", ProjectMounts, ProjectMountsSeeds()},
   };
   return parsers;
 }

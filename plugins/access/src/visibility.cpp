@@ -278,8 +278,9 @@ Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListIma
     if (!from.caller.stacks.empty() && !names.SeesImage(image.name())) continue;
     v1::Image& shown = *out->add_images() = image;
     if (image.files_digest().empty() || from.caller.role == Role::kAdmin) continue;
+    // The digest would confirm a guessed password. Clients still need to recognize a copy.
     if (from.caller.role == Role::kViewer || !names.OwnsImage(image.name()))
-      shown.clear_files_digest();
+      shown.set_files_digest("hidden");
   }
   if (!in.has_of_stack() || !from.caller.Sees(in.of_stack().stack())) return Status::Ok();
   *out->mutable_of_stack() = in.of_stack();

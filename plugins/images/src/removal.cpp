@@ -56,6 +56,9 @@ const std::string* ServiceWith(const ServicesByImage& services, const api::Image
   return nullptr;
 }
 
+// Pruning spares these, because a deployment may be about to use one: see PlanUnusedCopies.
+bool IsCopyOfFiles(const api::Image& image) { return !image.files_digest().empty(); }
+
 bool IsInCatalog(const Catalog& catalog, const api::Image& image) {
   const auto found = catalog.find(image.name());
   return found != catalog.end() && found->second.digest() == image.digest();
@@ -125,7 +128,9 @@ std::map<std::string, TaskPtr> ImagesOfTasks(const std::string& node, const Read
 Result<Removal> PlanRemove(const api::RemoveImageRequest& request, const Catalog& catalog,
                            const Directory& directory, const Reader& reader) {
   SWARM_ASSIGN_OR_RETURN(const auto matches, Match(ListAll(catalog, directory), request.image()));
-  const ServicesByImage services = ImagesOfServices(reader, false);
+  // Unlike an image, a copy that a rollback needs cannot be pulled or built again.
+  const ServicesByImage services =
+      ImagesOfServices(reader, std::ranges::any_of(matches, IsCopyOfFiles));
   Removal out;
   for (const api::Image& image : matches) {
     const std::string* service = ServiceWith(services, image);
@@ -145,7 +150,8 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
   const ServicesByImage services = ImagesOfServices(reader, true);
   Removal out;
   for (const auto& [name, image] : catalog) {
-    if (request.all() && ServiceWith(services, image) == nullptr) out.withdrawn.push_back(name);
+    if (request.all() && !IsCopyOfFiles(image) && ServiceWith(services, image) == nullptr)
+      out.withdrawn.push_back(name);
   }
   for (const std::string& node : directory.Nodes()) {
     // A worker does not know the services, and may have the only copy of an image that was loaded
@@ -163,7 +169,7 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
     // need.
     const auto tasks = ImagesOfTasks(node, reader);
     for (const api::Image& image : directory.ImagesOf(node)) {
-      const bool needed = ServiceWith(services, image) != nullptr ||
+      const bool needed = IsCopyOfFiles(image) || ServiceWith(services, image) != nullptr ||
                           (image.loaded() && !image.name().empty() && !request.all()) ||
                           std::ranges::any_of(tasks, [&](const auto& task) {
                             return NameMatches(task.first, image);
@@ -177,7 +183,7 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
 Removal PlanUnusedCopies(const Catalog& catalog, const Directory& directory, const Reader& reader,
                          std::set<std::string>* unused) {
   std::vector<api::Image> copies = ListAll(catalog, directory);
-  std::erase_if(copies, [](const api::Image& image) { return image.files_digest().empty(); });
+  std::erase_if(copies, [](const api::Image& image) { return !IsCopyOfFiles(image); });
   const std::set<std::string> before = std::exchange(*unused, {});
   Removal out;
   if (copies.empty()) return out;
@@ -200,8 +206,7 @@ Removal PlanOldestTag(const Catalog& catalog, const Directory& directory, const 
   std::set<std::string> superseded;
   const api::Image* oldest = nullptr;
   for (const api::Image& image : all) {
-    // A copy may be about to be deployed, whatever the other copies of its stack are.
-    if (!IsInCatalog(catalog, image) || !image.files_digest().empty()) continue;
+    if (!IsInCatalog(catalog, image) || IsCopyOfFiles(image)) continue;
     const std::string repository = image.name().substr(0, image.name().rfind(':'));
     if (ServiceWith(services, image) != nullptr) {
       superseded.insert(repository);

@@ -510,7 +510,7 @@ TEST_F(SharingTest, ACopyOfAProjectsFilesLastsWhileAServiceNeedsIt) {
   Lead();
   TestNode& manager = AddNode("m1");
   TestNode& worker = AddNode("w1");
-  for (const char* name : {"used", "unused"}) {
+  for (const char* name : {"used", "earlier", "unused"}) {
     images::ImageInfo info = InfoOf(name, name, true);
     info.files_digest = "files";
     info.loaded_here = true;
@@ -524,11 +524,17 @@ TEST_F(SharingTest, ACopyOfAProjectsFilesLastsWhileAServiceNeedsIt) {
     auto* container = service.mutable_spec()->mutable_task()->mutable_container();
     container->set_image("app");
     option::kCopy.Set(container->mutable_labels(), used, "/www");
+    container = service.mutable_previous_spec()->mutable_task()->mutable_container();
+    option::kCopy.Set(container->mutable_labels(), "earlier@" + DigestOf("earlier"), "/www");
   });
   world_.AddTask("t1", "web", [](Task& task) { task.node_id = "w1"; });
   const std::string lease = images::LeaseOfCopy("t1", 0);
   EXPECT_TRUE(Resolve(worker, lease, used).ok());
   EXPECT_FALSE(Resolve(worker, lease, "unused@" + DigestOf("unused")).ok());
+  EXPECT_EQ(Remove(manager, "earlier").code(), Code::kFailedPrecondition);
+  api::PruneImagesRequest prune;
+  prune.set_all(true);
+  EXPECT_TRUE(Call(manager, api::ImageCache::kPruneImages, prune).ok());
   world_.sim().RunFor(29min);
   EXPECT_TRUE(Resolve(manager, "", "unused").ok());
   world_.sim().RunFor(33min);

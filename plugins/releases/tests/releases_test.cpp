@@ -378,6 +378,21 @@ TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
               testing::EndsWith("; s_db has its earlier mounts again"));
   EXPECT_THAT(rollout::RollbackSummary(target, &target, true),
               testing::HasSubstr("no volume was changed"));
+
+  const auto release_with_copy = [&](const std::string& copy) {
+    Release release = release_with("files");
+    pb::ContainerSpec& container =
+        *(*release.mutable_services())["s_db"].mutable_spec()->mutable_task()->mutable_container();
+    container.mutable_mounts(0)->set_target("/app");
+    option::kCopy.Set(container.mutable_labels(), copy, "/app");
+    return release;
+  };
+  const Release one = release_with_copy("s_files:1");
+  const Release two = release_with_copy("s_files:2");
+  EXPECT_THAT(rollout::RollbackSummary(one, &two, true),
+              testing::EndsWith("; s_db gets the project's earlier files in its volume"));
+  EXPECT_THAT(rollout::RollbackSummary(one, &one, true),
+              testing::HasSubstr("no volume was changed"));
 }
 
 TEST(SpecsTest, AOneOffJobBelongsToNoStack) {

@@ -88,6 +88,11 @@ Status List(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   SWARM_ASSIGN_OR_RETURN(auto found, ListImages(run));
   ShowWarnings(run, found);
+  if (!run.flags.Bool("all")) {
+    auto& images = *found.mutable_images();
+    const auto is_copy = [](const api::Image& image) { return !image.files_digest().empty(); };
+    images.erase(std::remove_if(images.begin(), images.end(), is_copy), images.end());
+  }
   SortByName(found.mutable_images(),
              [](const api::Image& image) { return DisplayName(image.name()); });
   if (form == Form::kIds) {
@@ -153,6 +158,9 @@ Status Prune(Invocation& run) {
 }
 
 Command ImageCommands() {
+  std::vector<FlagSpec> list_flags = ListFlags("");
+  list_flags.push_back(
+      {"all", 'a', FlagKind::kBool, "", "Also list the copies of projects' files"});
   return {"image",
           {},
           "",
@@ -170,7 +178,7 @@ Command ImageCommands() {
             "The archive comes from `docker save` or has the OCI layout, and may be compressed.\n"
             "Until it is removed, a loaded image takes precedence over a registry's image of the "
             "same name."},
-           {"ls", {}, "", "List images and the nodes that have them", ListFlags(""), {}, List},
+           {"ls", {}, "", "List images and the nodes that have them", list_flags, {}, List},
            ImageOwnerCommand(),
            {"prune",
             {},

@@ -67,15 +67,18 @@ std::string ConflictText(const PlannedDelivery& delivery, std::vector<std::strin
       Join(paths, ", "), more > 0 ? fmt::format(" and {} more", more) : "");
 }
 
+bool Receives(const swarmd::v1::LocalVolume& volume, const PlannedDelivery& delivery) {
+  return volume.volume().name() == delivery.volume &&
+         volume.state() != swarmd::v1::LocalVolume::SET_ASIDE &&
+         volume.state() != swarmd::v1::LocalVolume::MISSING;
+}
+
 }  // namespace
 
 void CheckDeliveries(Invocation& run, const MountFacts& facts, MountReport* report) {
   for (const PlannedDelivery& delivery : report->deliveries) {
     for (const swarmd::v1::LocalVolume& volume : facts.volumes) {
-      if (volume.volume().name() != delivery.volume ||
-          volume.state() == swarmd::v1::LocalVolume::SET_ASIDE ||
-          volume.state() == swarmd::v1::LocalVolume::MISSING)
-        continue;
+      if (!Receives(volume, delivery)) continue;
       const auto conflicts = ConflictsInVolume(run.client, volume, delivery.files);
       if (conflicts.ok() && !conflicts->empty())
         report->errors.push_back(delivery.where + ConflictText(delivery, *conflicts));
@@ -89,6 +92,25 @@ void CheckDeliveries(Invocation& run, const MountFacts& facts, MountReport* repo
                       delivery.where, delivery.path, OneLine(conflicts.status().message())));
     }
   }
+}
+
+Status ConfirmDeliveries(Invocation& run, const MountFacts& facts, const MountReport& report) {
+  std::vector<std::string> errors;
+  for (const PlannedDelivery& delivery : report.deliveries) {
+    for (const swarmd::v1::LocalVolume& volume : facts.volumes) {
+      if (!delivery.is_new || !Receives(volume, delivery)) continue;
+      const auto conflicts = ConflictsInVolume(run.client, volume, delivery.files);
+      if (conflicts.ok() && !conflicts->empty())
+        errors.push_back(Escaped(delivery.where + ConflictText(delivery, *conflicts)));
+      if (conflicts.ok() || conflicts.status().code() == Code::kNotFound) continue;
+      run.Warn(fmt::format("{}cannot confirm that {} was delivered: {}", delivery.where,
+                           delivery.path, OneLine(conflicts.status().message())));
+    }
+  }
+  if (errors.empty()) return Status::Ok();
+  return {Code::kFailedPrecondition,
+          "the stack is deployed, but keeps files that a task has changed meanwhile:\n" +
+              Join(errors, "\n")};
 }
 
 Status LoadCopies(Invocation& run, const MountReport& report) {

@@ -196,7 +196,7 @@ class Deployment {
     images.RemoveOldBuilds();
     run_.Flush();
     PrintAddresses(run_, stack_.name);
-    return Status::Ok();
+    return wait_ ? ConfirmDeliveries(run_, facts_, mounts_) : Status::Ok();
   }
 
  private:

@@ -212,7 +212,10 @@ class CopyPacker {
   Result<std::string> WriteDocuments(const std::string& layer, const std::string& stack) const {
     std::string cover;
     tar::Writer hiding([&cover](std::string_view bytes) { return !cover.append(bytes).empty(); });
-    if (!AddTextToTar(hiding, ".wh..wh..opq", "") || !hiding.Close()) return CannotWrite();
+    // An opaque root would not do: overlayfs ignores it, so a Docker Engine would show the files.
+    if (!AddTextToTar(hiding, absl::StrCat(".wh.", images::kCopyRoot), "") ||
+        !AddTextToTar(hiding, ".wh.salt", "") || !hiding.Close())
+      return CannotWrite();
     // Without an architecture, the image suits every node. A stack's name needs no escaping.
     const std::string config =
         fmt::format(R"({{"os":"linux","config":{{"Labels":{{"{}":"{}","{}":"{}"}}}},)"

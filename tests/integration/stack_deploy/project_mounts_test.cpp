@@ -81,8 +81,10 @@ TEST_F(StackMountsTest, ADeployersFilesAreCopiedToAnotherNode) {
   EXPECT_EQ(InTask("cd /conf && ./run && cat empty sub/key && ls none && ! touch new && echo kept "
                    "> data/row"),
             "ran\nhunter2\n");
-  EXPECT_THAT(Good(Execute(CtlWithNewGrant("viewer") + Words{"image", "ls", "--format=json"})),
-              Not(testing::ContainsRegex("files_digest\": *\"sha")));
+  const Words list = CtlWithNewGrant("viewer") + Words{"image", "ls", "--format=json"};
+  EXPECT_THAT(Good(Execute(list)), Not(HasSubstr("s_files")));
+  EXPECT_THAT(Good(Execute(list + Words{"--all"})),
+              AllOf(HasSubstr("s_files"), Not(testing::ContainsRegex("files_digest\": *\"sha"))));
   EXPECT_THAT(Good(Execute(deploy)), HasSubstr("service s_app unchanged"));
 
   InProject("echo two > conf/sub/key && rm conf/run");
@@ -106,6 +108,21 @@ TEST_F(StackMountsTest, AWritableCopyGetsOnlyTheChangesThatNoTaskHasMade) {
   InProject("echo 3 | tee app/code app/mine");
   EXPECT_THAT(Execute(deploy).err, HasSubstr("the project and a task have changed ./app/mine;"));
   EXPECT_EQ(InTask("cat /app/code"), "2\n");
+}
+
+TEST_F(StackMountsTest, ADeploymentFailsIfATaskChangesAFileAfterTheCheck) {
+  InProject("mkdir app && echo 1 > app/code");
+  WriteText(project_ / "compose.yaml", R"(services:
+  app: {image: 'tool:1', command: sleep 1000, stop_grace_period: 0s, network_mode: none,
+        volumes: ['./app:/app'], pre_stop: [{command: [sh, -c, 'echo task > /app/code']}],
+        deploy: {update_config: {monitor: 1ms, order: stop-first}}})");
+  const Words deploy = CtlWithNewGrant("deployer") + Deploy();
+  Good(Execute(deploy));
+  InProject("echo 2 > app/code");
+  const Finished late = Execute(deploy);
+  EXPECT_NE(late.code, 0);
+  EXPECT_THAT(late.err, AllOf(HasSubstr("the stack is deployed, but"), HasSubstr("./app/code;")));
+  EXPECT_EQ(InTask("cat /app/code"), "task\n");
 }
 
 TEST_F(StackMountsTest, RemovingWithVolumesDeletesOnlyTheStacksOwn) {

@@ -82,6 +82,16 @@ std::vector<std::string> ReturningMounts(const pb::ServiceSpec& now, const pb::S
   return out;
 }
 
+// Returns whether a volume gets other files of the project when the service returns to `then`.
+bool RedeliversFiles(const pb::ServiceSpec& now, const pb::ServiceSpec& then) {
+  auto delivered = model::Of(now).MembersOf(option::kCopy);
+  for (const auto& [target, copy] : model::Of(then).MembersOf(option::kCopy)) {
+    const auto mount = model::Of(then).MountAt(target);
+    if (mount && mount->Is(model::Mount::Kind::kVolume) && delivered[target] != copy) return true;
+  }
+  return false;
+}
+
 // Makes the mount labels and constraints in `kept` name the node that has each mounted folder now.
 // A restore may have moved the project's folders to another node since the target release, and a
 // rollback moves no data back.
@@ -248,8 +258,15 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
 
 std::string RollbackSummary(const Release& target, const Release* undone, bool waited) {
   std::string remarks;
-  for (const auto& [name, service] :
-       ServicesIn(undone != nullptr ? *undone : Release::default_instance())) {
+  const auto newer = ServicesIn(undone != nullptr ? *undone : Release::default_instance());
+  for (const auto& [name, service] : ServicesIn(target)) {
+    const auto now = newer.find(name);
+    const pb::ServiceSpec& spec =
+        now != newer.end() ? now->second->spec() : pb::ServiceSpec::default_instance();
+    if (!RanOnce(*service) && RedeliversFiles(spec, service->spec()))
+      absl::StrAppend(&remarks, "; ", name, " gets the project's earlier files in its volume");
+  }
+  for (const auto& [name, service] : newer) {
     const auto then = target.services().find(name);
     if (!RanOnce(*service) && then != target.services().end() &&
         !ReturningMounts(service->spec(), then->second.spec()).empty())

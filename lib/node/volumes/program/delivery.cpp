@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <ranges>
+#include <set>
 
 #include "base/fd.h"
 #include "operations.h"
@@ -107,7 +108,7 @@ class Deliverer {
     FileChanges changes = ChangesBetween(record.files, ReadSource());
     const CopiedFiles present = volume_.Describe(PathsToCompare(changes));
     // A conflict arises here if a task has changed the file since swarmctl looked. The task's file
-    // stays, and so does the old entry in the record, so that the next deployment is refused.
+    // stays, and so does the old entry in the record, from which swarmctl learns of the conflict.
     for (const std::string& path : ConflictsOf(changes, present)) changes.erase(path);
     for (const CopiedFile& file : present) present_[file.path] = file;
 
@@ -119,11 +120,14 @@ class Deliverer {
     }
     Sync();
     if (record.files.empty() && !is_file_) SetOwnerAndMode(volume_.root(), request_.source);
-    for (const auto& [path, change] : changes | std::views::reverse) MakeRoom(change);
+    std::set<std::string> kept;
+    for (const auto& [path, change] : changes | std::views::reverse) {
+      if (!MakeRoom(change)) kept.insert(path);
+    }
     std::map<std::string, CopiedFile> delivered;
     for (const CopiedFile& file : record.files) delivered[file.path] = file;
     for (const auto& [path, change] : changes) {
-      if (Put(change)) delivered[path] = change.after;
+      if (!kept.contains(path) && Put(change)) delivered[path] = change.after;
     }
     record.files.clear();
     for (auto& [path, file] : delivered) {
@@ -194,15 +198,26 @@ class Deliverer {
     Require(futimens(to.get(), times) == 0, file.path);
   }
 
-  // Removes what a rename would not replace. A folder with files of a task stays.
-  void MakeRoom(const FileChange& change) const {
+  // Staging may take minutes, during which other tasks keep writing.
+  bool HasChangedSinceComparison(const PlaceInVolume& place, const std::string& path) const {
+    const CopiedFile& seen = present_.at(path);
+    if (!seen.exists() || seen.is_folder()) return false;
+    const auto now = DescribeFile(place.folder.get(), place.name, path);
+    return !now || (now->exists() && !now->HasContentOf(seen));
+  }
+
+  // Removes what a rename would not replace. A folder with files of a task stays. Returns false if
+  // a task has just changed the file.
+  bool MakeRoom(const FileChange& change) const {
     const CopiedFile& now = present_.at(change.after.path);
-    if (!Replaces(change) || !now.exists()) return;
-    if (change.after.exists() && !change.after.is_folder() && !now.is_folder()) return;
+    if (!Replaces(change) || !now.exists()) return true;
+    if (change.after.exists() && !change.after.is_folder() && !now.is_folder()) return true;
     const PlaceInVolume place = volume_.Find(now.path);
-    if (!place.folder) return;
+    if (!place.folder) return true;
+    if (HasChangedSinceComparison(place, now.path)) return false;
     if (unlinkat(place.folder.get(), place.name.c_str(), now.is_folder() ? AT_REMOVEDIR : 0) != 0)
       Require(errno == ENOTEMPTY || errno == ENOENT || errno == EBUSY, now.path);
+    return true;
   }
 
   // Entrypoints often give a volume to their own user. A new file then belongs to that user too.
@@ -228,6 +243,7 @@ class Deliverer {
     if (!place.folder) return !Replaces(change);
     if (const auto staged = staged_.find(file.path); staged != staged_.end()) {
       FollowOwner(place, file, work_.get(), staged->second);
+      if (HasChangedSinceComparison(place, file.path)) return false;
       const unsigned flags = present_.at(file.path).exists() ? 0 : RENAME_NOREPLACE;
       if (renameat2(work_.get(), staged->second.c_str(), place.folder.get(), name, flags) == 0)
         return true;

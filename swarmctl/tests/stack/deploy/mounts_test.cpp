@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "base/fd.h"
 #include "conditions/node_report.h"
 #include "model/service.h"
 #include "rollout/equivalence.h"
@@ -413,6 +414,13 @@ TEST_F(ProjectMountsTest, OnlyContentsAndModesMakeANewCopy) {
   EXPECT_EQ(Deploy("ci", file).uploads.size(), 2U);
   Write("laptop/c/.wh.f");
   ExpectRefused("./c:/c:ro", "images reserve");
+}
+
+TEST_F(ProjectMountsTest, ACopyHidesItsFilesByName) {
+  Write("laptop/c/f");
+  const auto packed = PackCopy(ReadCopy(At("laptop/c"), "./c", {}).value(), "s");
+  ASSERT_TRUE(packed.ok());
+  EXPECT_THAT(base::ReadAll(fileno(packed->archive.get())), HasSubstr(".wh.files"));
 }
 
 TEST_F(ProjectMountsTest, ASmallCopyStillReachesADockerEngine) {
