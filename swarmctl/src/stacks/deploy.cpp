@@ -242,7 +242,6 @@ class Deployment {
   // Prints the warnings and notes, and fails if the plan has errors or the managers refuse it.
   Status ReviewPlan(const PlannedBuilds& builds) {
     plan_.errors.insert(plan_.errors.begin(), mounts_.errors.begin(), mounts_.errors.end());
-    plan_.errors.append_range(takeover_.errors);
     plan_.notes.append_range(takeover_.notes);
     for (const std::string& warning : plan_.warnings) run_.Warn(warning);
     for (const ServiceStep& step : plan_.services) labels_.Warn(step.where, step.spec);
@@ -250,6 +249,9 @@ class Deployment {
       for (const std::string& obstacle : plan_.obstacles) run_.Warn(obstacle);
     }
     SWARM_RETURN_IF_ERROR(CheckPlan(run_, stack_.name, &plan_, builds));
+    // These come last, so that the user learns of all other errors while the project still runs.
+    plan_.errors = takeover_.errors;
+    if (!plan_.errors.empty()) return CheckPlan(run_, stack_.name, &plan_);
     if (!plan_.unchecked.empty()) run_.Warn(plan_.unchecked);
     PrintNotices(run_, plan_);
     for (const std::string& choice : mounts_.choices) run_.out += Escaped(choice) + "\n";
