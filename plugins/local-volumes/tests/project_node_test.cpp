@@ -54,6 +54,8 @@ class ProjectNodeTest : public LocalVolumesTest {
     Add(name, 1, volumes, [&](pb::ServiceSpec& spec) {
       InStack(name)(spec);
       WithLabel("swarm.project-node", from)(spec);
+      // Only a service with visitors moves back without a gap.
+      if (name == "shop_web") spec.mutable_endpoint()->add_ports()->set_target_port(80);
       if (edit) edit(spec);
     });
   }

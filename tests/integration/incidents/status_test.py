@@ -55,7 +55,7 @@ class ServicesTest(StatusRig):
                         "mem_limit": "32m", "memswap_limit": "32m"}, "out of memory", None),
             "place": ({"deploy": {"placement": {"constraints": ["node.labels.a==b"]}}}, "constraints", None),
             "mount": ({"volumes": ["/var/lib/docker/none:/x:ro"]}, "/var/lib/docker/none", None),
-            "port": ({"port": 81}, "port 81", None),
+            "port": ({"port": 81, "script": "echo listening; " + SERVE}, "port 81", "listening"),
         }
         for stack in faults:
             self.deploy(stack, site(stack), "--wait")
