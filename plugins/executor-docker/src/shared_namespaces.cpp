@@ -29,7 +29,7 @@ namespace {
 using model::Namespace;
 
 // The value is the note with which the container was created.
-constexpr const char* kLabelNamespaces = "swarm.namespaces-of";
+constexpr const char* kLabelNamespaces = "swarmd.namespaces-of";
 constexpr std::array kSharedNameFiles = {"/hostname", "/hosts", "/resolv.conf"};
 
 bool MountsPath(const pb::Task& task, const CreateContext& context, const std::string& target) {

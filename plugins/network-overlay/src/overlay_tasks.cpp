@@ -262,7 +262,8 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
     out.addresses.push_back(planned.address);
   }
   const bool starting = task.gateway_address.empty() && !task.saved.announced();
-  if (starting && !task.restored) plug.leftovers = plan.leftovers;
+  plug.reused = plan.reused && starting && !task.restored;
+  plug.own_routes = plan.own_routes;
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
   addresses_to_flush_.erase(task.gateway_address);
   // Update the rules for tasks that the domain proxy trusts, because this address may have belonged

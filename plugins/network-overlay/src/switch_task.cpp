@@ -32,7 +32,7 @@ bool IsVethPairInPlace(const Result<links::Link>& port, const Result<links::Link
 
 // `inside` has the links of the task's namespace. The calling thread must be in that namespace.
 Status SetUpVethPair(links::Links& links, links::Links& inside, const links::NetworkNamespace& task,
-                     const VethPair& cable) {
+                     const VethPair& cable, bool own_routes) {
   auto port = links.Find(cable.port);
   auto end = inside.Find(cable.name);
   if (!IsVethPairInPlace(port, end, cable)) {
@@ -49,6 +49,7 @@ Status SetUpVethPair(links::Links& links, links::Links& inside, const links::Net
     if (!port.ok()) return port.status();
     if (!end.ok()) return end.status();
   }
+  const bool was_set_up = port->up;  // a new pair is down
   links::LinkChange change{.up = true};
   if (!cable.alias.empty()) change.alias = cable.alias;
   if (cable.isolated) change.isolated = true;
@@ -58,7 +59,10 @@ Status SetUpVethPair(links::Links& links, links::Links& inside, const links::Net
   SWARM_RETURN_IF_ERROR(inside.AddAddress(end->index, cable.address));
   if (cable.twin) SWARM_RETURN_IF_ERROR(inside.AddAddress(end->index, *cable.twin));
   for (const VethPair::StaticRoute& way : cable.static_routes) {
-    SWARM_RETURN_IF_ERROR(inside.SetRoute({way.to, way.via, end->index}));
+    if (own_routes && was_set_up) break;
+    const links::Route route{way.to, way.via, end->index};
+    const Status status = own_routes ? inside.AddRoute(route) : inside.SetRoute(route);
+    if (status.code() != Code::kAlreadyExists) SWARM_RETURN_IF_ERROR(status);
   }
   NoticeCarrier(links, cable.port);
   NoticeCarrier(inside, cable.name);
@@ -92,13 +96,13 @@ std::optional<PluggedTask> PluggedTask::FromAlias(std::string_view alias) {
 }
 
 Status CreateVethPairs(SwitchKernel& kernel, const links::NetworkNamespace& task,
-                       const std::vector<VethPair>& cables) {
+                       const std::vector<VethPair>& cables, bool own_routes) {
   Status status = task.Inside([&] {
     SWARM_ASSIGN_OR_RETURN(links::Links inside, links::Links::Of(task));
     SWARM_ASSIGN_OR_RETURN(const links::Link loopback, inside.Find("lo"));
     SWARM_RETURN_IF_ERROR(inside.Change(loopback.index, {.up = true}));
     for (const VethPair& cable : cables) {
-      SWARM_RETURN_IF_ERROR(SetUpVethPair(kernel.links, inside, task, cable));
+      SWARM_RETURN_IF_ERROR(SetUpVethPair(kernel.links, inside, task, cable, own_routes));
     }
     return Status::Ok();
   });

@@ -57,7 +57,9 @@ struct VethPair {
 };
 
 // Creates the cables that are missing or wrong. After an error, none of the task's cables is left.
+// With `own_routes`, a route that a program has removed or replaced is not restored, because that
+// would lead traffic past a VPN.
 Status CreateVethPairs(SwitchKernel& kernel, const links::NetworkNamespace& task,
-                       const std::vector<VethPair>& cables);
+                       const std::vector<VethPair>& cables, bool own_routes);
 
 }  // namespace swarm::network_overlay

@@ -123,6 +123,26 @@ TEST_F(SwitchTest, TasksReachTheHostAndBeyondButNotEachOtherAtTheGateway) {
   EXPECT_FALSE(Connect(inner.space, hosts_->Ip(1), 8003, 200));
 }
 
+// Every task is plugged again after a restart of swarmd.
+TEST_F(SwitchTest, TheDefaultRouteOfAVpnStays) {
+  Switch& node = Open(0, "node");
+  ASSERT_EQ(node.SetNetwork(Web()), Status::Ok());
+  const TestTask task;
+  TaskPlug plug = PlugFor("vpn", task, "10.1.1.7/24");
+  plug.own_routes = true;
+  ASSERT_TRUE(node.Plug(plug).ok());
+  EXPECT_EQ(ReachedFrom(task.space, hosts_->At(1), hosts_->Ip(1)), hosts_->Ip(0));
+  auto links = links::Links::Of(task.space);
+  ASSERT_EQ(links->SetRoute({{0, 0}, {}, links->Find("lo")->index}), Status::Ok());
+  ASSERT_TRUE(node.Plug(plug).ok());
+  const base::Fd outside = ListenIn(hosts_->At(1), 8003);
+  EXPECT_FALSE(Connect(task.space, hosts_->Ip(1), 8003, 200));
+  // It also stays if the interface to the gateway must be made again.
+  ASSERT_EQ(links->Remove("eth1"), Status::Ok());
+  ASSERT_TRUE(node.Plug(plug).ok());
+  EXPECT_FALSE(Connect(task.space, hosts_->Ip(1), 8003, 200));
+}
+
 TEST_F(SwitchTest, ALaterRunTakesOver) {
   const TestTask task;
   std::string address;
