@@ -61,7 +61,7 @@ swarm_add_test(firewall_plan_test LABEL unit SOURCES tests/firewall_plan_test.cp
 swarm_add_library(network_overlay_switch
   SOURCES src/switch.cpp src/switch_calls.cpp src/switch_encryption.cpp
           src/switch_forwarding.cpp src/switch_holder.cpp
-          src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
+          src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_reuse.cpp src/switch_task.cpp
           src/switch_uplink.cpp src/requirements.cpp src/host_watch.cpp src/stale_flows.cpp
           src/switch_mtu.cpp src/switch_other_networks.cpp src/switch_tunnels.cpp src/tunnel_guard.cpp
   LINK swarm_attachment swarm_links network_overlay_reach network_overlay_balancing network_overlay_host network_overlay_name_process

@@ -88,10 +88,6 @@ bool SharedNamespaces::HasLiveOwner(const Member& joiner, Namespace kind) {
 }
 
 bool SharedNamespaces::CanInherit(const Member& owner, const Member& joiner) const {
-  // Connecting the namespace again would lead the joiner's traffic past a VPN. Also, a VPN fails if
-  // it finds the devices and rules of its last run.
-  if (model::MayChangeNetwork(owner.service()) || model::MayChangeNetwork(joiner.service()))
-    return false;
   // A Docker Engine cannot move its own networks, and gives the task the joiner's hostname.
   const auto is_overlay = [](const pb::NetworkAttachment& use) {
     return use.network().driver_state().name() == "overlay";

@@ -10,7 +10,7 @@ target_link_libraries(swarm_links_small PUBLIC PkgConfig::nl swarm_basics
   PRIVATE swarm_warnings PkgConfig::nftables)
 
 swarm_add_library(swarm_links
-  SOURCES src/connections.cpp src/errors.cpp src/links.cpp src/neighbours.cpp
+  SOURCES src/added_rules.cpp src/connections.cpp src/errors.cpp src/links.cpp src/neighbours.cpp
           src/network_namespace.cpp src/prefix.cpp src/routes.cpp src/route_mtu.cpp src/nft_elements.cpp
   LINK swarm_links_small PkgConfig::conntrack)
 # The headers of libnetfilter_conntrack hide the kernel's.

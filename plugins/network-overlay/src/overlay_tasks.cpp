@@ -262,7 +262,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
     out.addresses.push_back(planned.address);
   }
   const bool starting = task.gateway_address.empty() && !task.saved.announced();
-  plug.reused = plan.reused && starting && !task.restored;
+  if (starting && !task.restored) plug.leftovers = plan.leftovers;
   plug.own_routes = plan.own_routes;
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
   addresses_to_flush_.erase(task.gateway_address);

@@ -83,7 +83,9 @@ struct TaskPlug {
   // The index of the interface that also carries the task's outbound traffic. If unset, the task
   // gets a separate interface for that. A task that is connected already keeps its interfaces.
   std::optional<std::size_t> way_out = {};
-  bool reused = false;      // the namespace may have the interfaces of the slot's earlier task
+  // What an earlier task may have left in the namespace. See switch_reuse.h.
+  enum class Leftovers : std::uint8_t { kNone, kInterfaces, kAll };
+  Leftovers leftovers = Leftovers::kNone;
   bool own_routes = false;  // see CreateVethPairs
 };
 

@@ -7,6 +7,7 @@
 #include "kernel_switch.h"
 #include "switch_names.h"
 #include "switch_other_networks.h"
+#include "switch_reuse.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -30,16 +31,6 @@ std::string InsideScript(std::uint32_t address, bool inside) {
 }
 
 bool LeadsToGateway(const VethPair& cable) { return !cable.alias.empty(); }
-
-Status RemoveEarlierCables(const links::NetworkNamespace& space) {
-  SWARM_ASSIGN_OR_RETURN(links::Links inside, links::Links::Of(space));
-  SWARM_ASSIGN_OR_RETURN(const std::vector<links::Link> found, inside.List());
-  for (const links::Link& link : found) {
-    if (link.kind == "veth" && link.name.starts_with("eth"))
-      SWARM_RETURN_IF_ERROR(inside.Remove(link.name));
-  }
-  return Status::Ok();
-}
 
 }  // namespace
 
@@ -160,7 +151,8 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
     }
   } else {
     SWARM_ASSIGN_OR_RETURN(task.address, AddressFor(plug));
-    if (plug.reused) SWARM_RETURN_IF_ERROR(RemoveEarlierCables(space));
+    if (plug.leftovers != TaskPlug::Leftovers::kNone)
+      SWARM_RETURN_IF_ERROR(RemoveEarlierTask(space, plug.leftovers == TaskPlug::Leftovers::kAll));
   }
   SWARM_ASSIGN_OR_RETURN(std::vector<VethPair> cables, CablesOf(plug, task));
   if (plug.other_networks) {

@@ -349,8 +349,12 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   out.reachable_while_stopping = !model::StackOf(task).empty();
   out.stack = model::StackOf(task);
   out.gateway_network = model::Of(task).Value(option::kGatewayNetwork);
-  const auto sources = conditions::NamespaceSourcesOf(task);
-  out.reused = sources && sources->at(std::to_underlying(model::Namespace::kNetwork));
+  if (const auto sources = conditions::NamespaceSourcesOf(task);
+      sources && sources->at(std::to_underlying(model::Namespace::kNetwork))) {
+    // Otherwise the devices belong to a joiner.
+    out.leftovers = model::MayChangeNetwork(model::Of(task)) ? TaskPlug::Leftovers::kAll
+                                                             : TaskPlug::Leftovers::kInterfaces;
+  }
   // A joiner may be a VPN too.
   out.own_routes =
       model::MayChangeNetwork(model::Of(task)) || model::HasSharedNetwork(model::Of(task));

@@ -45,7 +45,7 @@ struct TaskPlan {
   bool reachable_while_starting = false;
   // As under Compose, a stack's task serves until it exits, if no other task can.
   bool reachable_while_stopping = false;
-  bool reused = false;      // see TaskPlug
+  TaskPlug::Leftovers leftovers = TaskPlug::Leftovers::kNone;
   bool own_routes = false;  // see TaskPlug
 
   // If false, the task has only the gateway, for outbound traffic and its ports in mode `host`.

@@ -72,9 +72,9 @@ class Life(built.Cluster):
         self.type("VPN_RELEASE=%(vpn)d APP_RELEASE=%(app)d swarmctl stack deploy vpn --resolve-image never"
                   % self.releases)
 
-    def crash(self, key, *followers):
+    def crash(self, key):
         self.host.finish("swarmctl exec vpn_%s sh -c 'kill -KILL -1'" % key)
-        self.expect_new(key, *followers)
+        self.expect_new(key)
 
     def first_start(self):
         self.host.start()
@@ -89,7 +89,7 @@ class Life(built.Cluster):
     def update_of_the_vpn(self):
         self.releases["vpn"] += 1
         self.deploy()
-        self.expect_new("vpn", "app", "namespace")
+        self.expect_new("vpn")
 
     def update_of_the_application(self):
         self.releases["app"] += 1
@@ -97,7 +97,7 @@ class Life(built.Cluster):
         self.expect_new("app")
 
     def crash_of_the_vpn(self):
-        self.crash("vpn", "app", "namespace")
+        self.crash("vpn")
 
     def restart_of_swarmd(self):
         self.type("systemctl restart swarmd")

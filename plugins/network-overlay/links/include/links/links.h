@@ -129,6 +129,9 @@ class Links {
   // their destination is an address of this namespace. Afterwards, the rules of AddMarkRule also
   // take precedence over local addresses.
   Status AddMarkRuleBeforeLocal(const MarkRule& rule);
+  // Removes the rules that anybody has added, except those that block packets or lead to a table
+  // that does.
+  Status RemoveAddedRules();
 
   // Returns the permanent entries.
   Result<std::vector<Neighbour>> Neighbours(int link) const;
