@@ -54,8 +54,8 @@ class ProjectNodeTest : public LocalVolumesTest {
     Add(name, 1, volumes, [&](pb::ServiceSpec& spec) {
       InStack(name)(spec);
       WithLabel("swarm.project-node", from)(spec);
-      // Only a service with visitors moves back without a gap.
-      if (name == "shop_web") spec.mutable_endpoint()->add_ports()->set_target_port(80);
+      // A deployment gives this order to a service with visitors. Others move back with a gap.
+      if (name == "shop_web") spec.mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
       if (edit) edit(spec);
     });
   }
