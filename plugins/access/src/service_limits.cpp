@@ -176,8 +176,7 @@ Status CheckPrivilegesAndForeignUses(Lookups& lookups, const pb::ServiceSpec& sp
   ForeignUses uses(lookups);
   std::vector<Asked> foreign = uses.Of(spec);
   std::erase_if(foreign, [&](const Asked& one) { return from.Permits(one, &spec.annotations()); });
-  if (!foreign.empty() && given != nullptr &&
-      privileges::IsSameProgram(given->task(), spec.task())) {
+  if (!foreign.empty() && given != nullptr && privileges::IsSameProgram(*given, spec)) {
     const std::vector<Asked> kept = uses.Of(*given);
     std::erase_if(foreign, [&kept](const Asked& one) { return std::ranges::count(kept, one) > 0; });
   }

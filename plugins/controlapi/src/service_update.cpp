@@ -130,7 +130,7 @@ void KeepProcess(const pb::ServiceSpec& stored, const CallContext* caller, pb::S
   }
   // A grant's rights were checked without the label, so it must not get a new program out of it.
   if (caller != nullptr && access::CallerOf(*caller).role != access::Role::kAdmin &&
-      !privileges::IsSameProgram(stored.task(), spec->task())) {
+      !privileges::IsSameProgram(stored, *spec)) {
     return;
   }
   peers::KeepMigratedExecutor(stored, spec);

@@ -1,6 +1,7 @@
 // Derives the permissions that a service needs, from its labels and from its Docker Swarm fields.
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "base/strings.h"
 #include "model/service.h"
@@ -78,6 +79,26 @@ bool ChangesProfile(const pb::Privileges& privileges) {
          !selinux.type().empty() || !selinux.level().empty();
 }
 
+// Whether a runtime acts on the annotation, for example by loading a library of the node, writing
+// to one of its files, or adding a device.
+bool InstructsRuntime(const std::string& annotation) {
+  constexpr std::array<std::string_view, 8> kMarks = {
+      "run.oci.",       "org.systemd.", "org.criu.",          "module.wasm.",
+      "io.containerd.", "dev.gvisor.",  "io.katacontainers.", "cdi.k8s.io/"};
+  return std::ranges::any_of(kMarks,
+                             [&](std::string_view mark) { return annotation.contains(mark); });
+}
+
+// Some keys give as much as a capability does, so they need its permission too.
+void AddEquivalentCapabilities(const ContainerKeys& keys, AskedList* out) {
+  // With a writable /proc/sys, root in a container can make the kernel run a program on the node.
+  if (keys.unmasked_paths ||
+      std::ranges::any_of(std::views::keys(keys.annotations), InstructsRuntime))
+    out->Add(AskedByCapability("SYS_ADMIN"));
+  // All containers of a node share one real-time budget.
+  if (keys.cpu_rt_runtime > 0) out->Add(AskedByCapability("SYS_NICE"));
+}
+
 // Returns the executor that may run the tasks outside of a container, or "".
 std::string UnconfinedExecutor(const pb::ServiceSpec& spec) {
   // Docker Engines install such a task as a plugin of their own.
@@ -116,6 +137,7 @@ std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
   if (UsesHostNetwork(spec, objects)) out.Add(Kind::kHostNetwork);
   if (ChangesProfile(container.privileges()) || labelled.keys.ChangesConfinement())
     out.Add(Kind::kSecurityProfile);
+  AddEquivalentCapabilities(labelled.keys, &out);
   if (const std::string executor = UnconfinedExecutor(spec); !executor.empty())
     out.Add(Kind::kExecutor, executor);
   // The options of all log drivers but these three can name sockets and files of the node.
@@ -181,7 +203,7 @@ Result<std::vector<Asked>> AddedBy(const pb::ServiceSpec& spec, const pb::Servic
   // it, and the service must stay changeable.
   if (!labelled.ok() && labelled.status() != had.status()) return labelled.status();
   std::vector<Asked> asked = ListOf(spec, labelled.ok() ? *labelled : Labelled(), objects);
-  if (asked.empty() || !IsSameProgram(spec.task(), stored->task())) return asked;
+  if (asked.empty() || !IsSameProgram(spec, *stored)) return asked;
   const std::vector<Asked> before = ListOf(*stored, had.ok() ? *had : Labelled(), objects);
   std::erase_if(asked, [&before](const Asked& one) {
     return std::find(before.begin(), before.end(), one) != before.end();

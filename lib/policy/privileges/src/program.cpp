@@ -1,5 +1,10 @@
 #include <google/protobuf/util/message_differencer.h>
 
+#include <map>
+#include <string>
+#include <tuple>
+
+#include "model/service.h"
 #include "privileges/grant.h"
 
 namespace swarm::privileges {
@@ -17,9 +22,24 @@ void KeepProgramFields(pb::ContainerSpec* spec) {
   spec->clear_capability_drop();
 }
 
-}  // namespace
+// Returns the options that decide what the container runs, on which files, and how it is confined.
+// It leaves out limits, and keys that need a permission of their own.
+auto OptionsOfProgram(const pb::ServiceSpec& spec) {
+  const model::Service service = model::Of(spec);
+  std::map<std::string, std::string> keys = service.MembersOf(option::kContainerKey);
+  std::erase_if(keys, [](const auto& member) {
+    const std::string kind = member.first.substr(0, member.first.find('.'));
+    return kind != "entrypoint" && kind != "runtime" && kind != "annotations" &&
+           kind != "apparmor" && kind != "systempaths" && kind != "userns_mode" &&
+           kind != "selinux";
+  });
+  return std::tuple(
+      keys, service.MembersOf(option::kCopy), std::string(service.Value(option::kVolumesFrom)),
+      std::string(service.Value(option::kJoinNetwork)),
+      std::string(service.Value(option::kJoinPid)), std::string(service.Value(option::kJoinIpc)));
+}
 
-bool IsSameProgram(const pb::TaskSpec& a, const pb::TaskSpec& b) {
+bool IsSameTask(const pb::TaskSpec& a, const pb::TaskSpec& b) {
   if (a.runtime_case() != b.runtime_case()) return false;
   if (!a.has_container()) {
     return google::protobuf::util::MessageDifferencer::Equals(a.generic(), b.generic());
@@ -29,6 +49,12 @@ bool IsSameProgram(const pb::TaskSpec& a, const pb::TaskSpec& b) {
   KeepProgramFields(&first);
   KeepProgramFields(&second);
   return google::protobuf::util::MessageDifferencer::Equals(first, second);
+}
+
+}  // namespace
+
+bool IsSameProgram(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
+  return IsSameTask(a.task(), b.task()) && OptionsOfProgram(a) == OptionsOfProgram(b);
 }
 
 }  // namespace swarm::privileges

@@ -39,9 +39,11 @@ TEST(ContainerKeysTest, WhatOpensTheHostNeedsAPermission) {
            {"runtime", "nvidia", "gpus security-profile"},
            {"runtime", "runc", "security-profile"},
            {"userns_mode", "host", "security-profile"},
-           {"annotations.run.oci.handler", "", "security-profile"},
+           {"annotations.com.example.team", "a", "security-profile"},
+           {"annotations.run.oci.handler", "", "security-profile capability:SYS_ADMIN"},
+           {"cpu_rt_runtime", "950", "capability:SYS_NICE"},
            {"apparmor", "mine", "security-profile"},
-           {"systempaths", "unconfined", "security-profile"},
+           {"systempaths", "unconfined", "security-profile capability:SYS_ADMIN"},
            {"ipc", "none", ""},
            {"cgroup", "private", ""},
            {"cpuset", "0-1,3", ""},
@@ -50,6 +52,23 @@ TEST(ContainerKeysTest, WhatOpensTheHostNeedsAPermission) {
        }) {
     EXPECT_EQ(PermissionsFor(ServiceWithKeys({{member, value}})), wanted) << member;
   }
+}
+
+TEST(ContainerKeysTest, AServiceKeepsItsPermissionsOnlyWhileItsOptionsRunTheSameProgram) {
+  pb::ServiceSpec stored = ServiceWithKeys({{"pid", "host"}});
+  stored.mutable_task()->mutable_container()->set_image("exporter");
+  const auto asks_again = [&stored](const std::string& label, const std::string& value) {
+    pb::ServiceSpec changed = stored;
+    (*changed.mutable_task()->mutable_container()->mutable_labels())[label] = value;
+    const auto added = AddedBy(changed, &stored, nullptr);
+    return added.ok() && !added->empty() && added->front().kind == Kind::kHostNamespace;
+  };
+  EXPECT_FALSE(asks_again("team", "a"));
+  EXPECT_FALSE(asks_again("swarm.container.cpu_shares", "512"));
+  EXPECT_TRUE(asks_again("swarm.container.entrypoint", "none"));
+  EXPECT_TRUE(asks_again("swarm.container.runtime", "runc"));
+  EXPECT_TRUE(asks_again("swarm.container.selinux./usr/local", "Z"));
+  EXPECT_TRUE(asks_again("swarm.copy:/app", "other-files"));
 }
 
 TEST(ContainerKeysTest, TheNodeChecksItsOwnList) {

@@ -121,8 +121,8 @@ Status Refusal(std::string_view service, const std::vector<Asked>& missing, std:
 std::string HowToPermit(std::string_view grant, const std::vector<Asked>& missing);
 
 // Returns whether both specs run the same image and command in the same surroundings, so that a
-// permission for `a` also holds for `b`. Limits and labels are ignored.
-bool IsSameProgram(const pb::TaskSpec& a, const pb::TaskSpec& b);
+// permission for `a` also holds for `b`. Limits and most labels are ignored.
+bool IsSameProgram(const pb::ServiceSpec& a, const pb::ServiceSpec& b);
 
 // Returns whether the whole text matches the pattern.
 bool Fits(std::string_view pattern, std::string_view text);
