@@ -90,6 +90,9 @@ Status OciExecutor::Preflight() {
     if (const auto path = FindInstalled(entry.substr(equals + 1), "runtimes"); path.ok())
       host_->runtimes[entry.substr(0, equals)] = *path;
   }
+  // Files name runc to ask for Docker's default, and crun confines a container in the same way.
+  if (host_->runtimes.contains("crun") && std::ranges::contains(options_.runtimes, "runc"))
+    host_->runtimes.try_emplace("runc", host_->runtimes.at("crun"));
   SWARM_RETURN_IF_ERROR(CheckRights());
   SWARM_ASSIGN_OR_RETURN(host_->runtime, FindInstalled(options_.runtime, "runtime"));
   // Only a cgroup can keep a container away from the machine's devices.

@@ -92,7 +92,6 @@ struct Project {
   Origins origins;
   // All files that were read.
   std::vector<std::string> files;
-  // Includes a warning for each key that has no effect.
   std::vector<std::string> warnings;
 };
 

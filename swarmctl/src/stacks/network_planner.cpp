@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/ip_address.h"
+#include "base/strings.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
 #include "model/networking.h"
@@ -63,9 +64,15 @@ pb::NetworkSpec OnEngine(pb::NetworkSpec spec, std::string_view node_id,
 
 // Whether containers see an overlay as they would see a bridge with this option.
 bool IsTrueOfOverlay(const std::string& option, const std::string& value) {
-  if (option == "enable_icc" || option == "enable_ip_masquerade") return value == "true";
+  // Engines accept these spellings of a boolean.
+  const std::string word = base::ToLower(value);
+  if (option == "enable_icc" || option == "enable_ip_masquerade")
+    return word == "true" || word == "t" || word == "1";
+  if (option == "default_bridge" || option == "inhibit_ipv4")
+    return word == "false" || word == "f" || word == "0";
+  if (option.starts_with("gateway_mode_")) return value == "nat";
   if (option == "host_binding_ipv4") return value == "0.0.0.0";
-  return option == "name" || (option == "default_bridge" && value == "false");
+  return option == "name";
 }
 
 }  // namespace

@@ -309,6 +309,14 @@ TEST(ExecutorNeedTest, AFeatureNeedsANodeThatReportsItAndAnExecutorThatActsOnIt)
   EXPECT_EQ(lack(), Lack::kExecutor);
 }
 
+TEST(ExecutorNeedTest, AMountWithAnSelinuxLabelMayStayOnADockerEngine) {
+  pb::TaskSpec spec;
+  option::kContainerKey.Set(spec.mutable_container()->mutable_labels(), "z", "selinux./data");
+  pb::Node node;
+  node.mutable_description()->mutable_engine()->set_engine_version("28.0.1");
+  EXPECT_EQ(ExecutorNeed(spec, nullptr).LackOn(node), ExecutorNeed::Lack::kNone);
+}
+
 TEST(ExecutorNeedTest, ADomainNeedsSwarmd) {
   pb::Annotations service;
   (*service.mutable_labels())["swarm.domain"] = "a.example:80";

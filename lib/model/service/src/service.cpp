@@ -139,6 +139,11 @@ std::vector<Feature> Workload::Features() const {
     for (const auto& [label, value] : *labels) {
       if (!label.starts_with(option::kPrefix) || value.empty() || value == "false") continue;
       const option::Declaration* one = option::Find(label);
+      // `:z` means nothing without SELinux, and where it is on, ignoring it opens nothing. So it
+      // must not move a service away from the files that it mounts on a Docker Engine.
+      if (one == &option::kContainerKey &&
+          std::string_view(label).substr(one->key.size()).starts_with("selinux."))
+        continue;
       if (one != nullptr && !one->executors.empty() && (one->places & place) != 0)
         out.push_back({one, label});
     }

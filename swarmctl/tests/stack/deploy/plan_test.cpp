@@ -108,7 +108,10 @@ TEST_F(PlanTest, AnOptionOfABridgeThatAnOverlayLacksIsRefused) {
                    "{com.docker.network.bridge." + option + "}}}")
         .errors;
   };
-  EXPECT_THAT(errors("name: br-shop"), IsEmpty());
+  for (const char* same : {"name: br-shop", "enable_icc: 1", "enable_ip_masquerade: 'True'",
+                           "gateway_mode_ipv4: nat", "inhibit_ipv4: 'false'"}) {
+    EXPECT_THAT(errors(same), IsEmpty()) << same;
+  }
   EXPECT_THAT(errors("enable_icc: 'false'"), ElementsAre(HasSubstr("enable_icc cannot work")));
 }
 
