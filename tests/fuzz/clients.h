@@ -36,5 +36,8 @@ std::vector<std::string> RawCallAnswerSeeds();
 // The archive that a task sends to `swarmctl cp`.
 void CopyArchive(std::string_view input);
 std::vector<std::string> CopyArchiveSeeds();
+// A vendor's description of its devices.
+void CdiFile(std::string_view input);
+std::vector<std::string> CdiFileSeeds();
 
 }  // namespace swarm::fuzz

@@ -16,6 +16,7 @@
 #include "http2_input.h"
 #include "inspect.h"
 #include "log_lines.h"
+#include "model/compose_view.h"
 #include "model/hooks.h"
 #include "model/lenders.h"
 #include "model/options.h"
@@ -139,6 +140,15 @@ void Privileges(std::string_view input) {
     Ignore(privileges::ReadLabels(spec));
     spec.clear_annotations();
   }
+  for (const char* member :
+       {"ipc", "cpu_quota", "cpuset", "umask", "domainname", "runtime", "apparmor", "cdi_devices",
+        "gpu_capabilities", "device_cgroup_rules", "blkio_config.weight_device./dev/a"}) {
+    option::kContainerKey.Set(spec.mutable_annotations()->mutable_labels(), input, member);
+    Ignore(privileges::AskedBy(spec, nullptr));
+    spec.clear_annotations();
+  }
+  Ignore(privileges::WhyInvalidContainerKey(input, "100"));
+  Ignore(model::ParseExposedPorts(input));
   auto* container = spec.mutable_task()->mutable_container();
   model::SetStack("s", spec.mutable_annotations()->mutable_labels());
   option::kVolumesFrom.Set(container->mutable_labels(), input);
@@ -292,7 +302,9 @@ const std::vector<Parser>& Parsers() {
         "host:5000/team/app:v2@sha256:00"}},
       {"privileges",
        Privileges,
-       {"/dev/ttyUSB0:/dev/tty0:rwm,/dev/net/tun", "device=0,GPU-3faa8c", "device:/dev/tty*"}},
+       {"/dev/ttyUSB0:/dev/tty0:rwm,/dev/net/tun", "device=0,GPU-3faa8c", "device:/dev/tty*",
+        "c 188:* rw,b 7:1 m", "0-3,8", "nvidia.com/gpu=0:1,a.b/c=d", "80,53/udp,8000-8010/tcp",
+        "blkio_config.device_read_bps./dev/sda"}},
       {"domain",
        Domain,
        {"shop.example.com:8000, https://A.example.:9000/api/v1/", "a.example/x:1"}},
@@ -322,6 +334,7 @@ const std::vector<Parser>& Parsers() {
       {"raw_call", RawCallAnswer, RawCallAnswerSeeds()},
       {"copy_archive", CopyArchive, CopyArchiveSeeds()},
       {"mounts", ProjectMounts, ProjectMountsSeeds()},
+      {"cdi", CdiFile, CdiFileSeeds()},
   };
   return parsers;
 }
