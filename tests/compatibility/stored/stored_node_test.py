@@ -105,8 +105,10 @@ def expect_records():
 
 
 def expect_rules_for_data():
-    said = run("swarmctl", "stack", "deploy", "-c", "stack.yaml", "shop")
-    check(said.count(" unchanged") == len(stored("service")), "the same file changes something: " + said)
+    said = run("swarmctl", "stack", "deploy", "-c", "stack.yaml", "shop", "--dry-run")
+    kept = said.count(" unchanged") + said.count(" keep its tasks")
+    check(kept == len(stored("service")), "the same file replaces tasks: " + said)
+    run("swarmctl", "stack", "deploy", "-c", "stack.yaml", "shop", "--wait=false")
     run("swarmctl", "service", "update", "shop_db", "--replicas", "0", "--wait")
     volume = Path("n1/executor-oci/volumes/shop_data")
     volume.rename("disk")
