@@ -23,7 +23,7 @@ using model::HookTime;
 
 constexpr Duration kFirstHookPoll = std::chrono::milliseconds(10);
 constexpr Duration kSlowestHookPoll = std::chrono::milliseconds(250);
-// A full or hung disk must not keep a task from starting or stopping.
+// A full or hung disk must not keep a task from stopping.
 constexpr Duration kLongestWaitForProgress = std::chrono::seconds(5);
 // The exit of a task kills its hooks, and its executor learns of the exit a moment later.
 constexpr Duration kExitNoticeDelay = std::chrono::milliseconds(500);
@@ -95,9 +95,7 @@ Async<Status> TaskHooks::RunPostStart() {
     const auto container = task_->controller()->ContainerStatus();
     if (container && container->pid() != 0) break;
   }
-  // The hook was killed halfway, and must not run again in this container.
-  if (parts_.progress == HookProgress::kPostStartBegun)
-    co_return Status(Code::kUnknown, "post_start was interrupted by a restart of swarmd");
+  // Hooks that a restart of swarmd has interrupted begin again, because it must not stop the task.
   const Status status = co_await RunAll(HookTime::kPostStart, HookProgress::kPostStartBegun);
   if (task_->is_stopping()) co_return {};
   if (status.code() == Code::kAborted) {
@@ -135,8 +133,9 @@ Async<Status> TaskHooks::RunAll(HookTime time, HookProgress begun) {
   const bool starts = time == HookTime::kPostStart;
   const Clock& clock = task_->clock();
   Store(begun);
+  // Only `pre_stop` must never run twice.
   for (const SteadyTime until = clock.SteadyNow() + kLongestWaitForProgress;
-       !parts_.is_stored() && clock.SteadyNow() < until;) {
+       !starts && !parts_.is_stored() && clock.SteadyNow() < until;) {
     (void)co_await Pause(parts_.scope, kFirstHookPoll);
   }
   std::size_t number = 0;

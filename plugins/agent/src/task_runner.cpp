@@ -9,6 +9,7 @@
 #include "gotext/runes.h"
 #include "swarm/progress.h"
 #include "swarm/task.h"
+#include "task_io/stop_request.h"
 #include "task_output/removes_at_stop.h"
 
 namespace swarm::agent {
@@ -61,6 +62,8 @@ void TaskRunner::Review() {
 
 void TaskRunner::OnProgress(std::string text) {
   if (running_ == Operation::kNone || closing_) return;
+  if (auto error = task_io::ErrorOfStopRequest(text))
+    return Fail({Code::kUnknown, *std::move(error)});
   if (conditions::IsUnready(status_.state(), text)) {
     const pb::TaskStatus before = status_;
     status_.set_err(base::StatusText(text));

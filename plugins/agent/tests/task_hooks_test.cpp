@@ -10,6 +10,7 @@
 
 #include "rig.h"
 #include "swarm/task_access.h"
+#include "task_io/stop_request.h"
 #include "task_runner.h"
 
 namespace swarm::agent {
@@ -128,14 +129,13 @@ TEST_F(TaskHooksTest, HooksRunInOrderAndOnceThroughRestartsOfSwarmd) {
   EXPECT_THAT(task_.calls, ElementsAre("shutdown"));
 }
 
-TEST_F(TaskHooksTest, PostStartWaitsForTheProcessAndTheDiskButNotForHealth) {
+TEST_F(TaskHooksTest, PostStartWaitsForTheProcessButNotForHealthOrTheDisk) {
   Give(model::HookTime::kPostStart, {"a"});
   executor_.automatic = is_stored_ = false;
   task_.container.reset();
   Begin();
-  OnLoop([this] { task_.container.emplace().set_pid(7); });
   EXPECT_THAT(task_.calls, ElementsAre("start"));
-  OnLoop([this] { is_stored_ = true; });
+  OnLoop([this] { task_.container.emplace().set_pid(7); });
   EXPECT_THAT(task_.calls, ElementsAre("start", "a"));
   EXPECT_EQ(State(), pb::STARTING);
 }
@@ -158,16 +158,32 @@ TEST_F(TaskHooksTest, TheExitOfATaskCountsMoreThanTheHookThatItEnds) {
   EXPECT_THAT(Error(), HasSubstr("exited before post_start"));
 }
 
-TEST_F(TaskHooksTest, APostStartThatHangsEndsWithTheTaskOrWithSwarmd) {
+TEST_F(TaskHooksTest, APostStartThatHangsEndsWithTheTask) {
   Give(model::HookTime::kPostStart, {"hang"});
   Begin();
   EXPECT_EQ(State(), pb::STARTING);
   Stop();
   EXPECT_THAT(task_.calls, ElementsAre("killed", "shutdown"));
+}
+
+TEST_F(TaskHooksTest, APostStartThatSwarmdInterruptedRunsAgain) {
+  Give(model::HookTime::kPostStart, {"a", "b"});
+  stored_ = HookProgress::kPostStartBegun;
   Begin(pb::STARTING);
+  EXPECT_THAT(task_.calls, ElementsAre("start", "a", "b", "wait"));
+  EXPECT_EQ(State(), pb::RUNNING);
+}
+
+TEST_F(TaskHooksTest, AnUnhealthyTaskRunsPreStopOnceThatIsStoredAndFails) {
+  Give(model::HookTime::kPreStop, {"c"});
+  Begin();
+  is_stored_ = false;
+  OnLoop([this] { task_.progress(task_io::StopRequest("unhealthy container")); });
+  EXPECT_THAT(task_.calls, ElementsAre("start", "wait", "cancel"));
+  OnLoop([this] { is_stored_ = true; });
+  EXPECT_THAT(task_.calls, ElementsAre("start", "wait", "cancel", "c", "shutdown"));
   EXPECT_EQ(State(), pb::FAILED);
-  EXPECT_THAT(Error(), HasSubstr("interrupted"));
-  EXPECT_THAT(task_.calls, testing::Not(testing::Contains("hang")));
+  EXPECT_EQ(Error(), "unhealthy container");
 }
 
 TEST_F(TaskHooksTest, APreStopThatHangsOnlyDelaysTheStop) {

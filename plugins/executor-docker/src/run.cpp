@@ -10,6 +10,7 @@
 #include "jobs/completion.h"
 #include "model/service.h"
 #include "task_io/messages.h"
+#include "task_io/stop_request.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -24,6 +25,13 @@ pb::ContainerStatus StatusOf(const ContainerView& view) {
   out.set_pid(view.pid);
   out.set_exit_code(view.exit_code);
   return out;
+}
+
+// Returns false if the executor must itself stop the unhealthy container.
+bool AskAgentToStop(Handle& handle, const ContainerView& view) {
+  if (!model::Of(*handle.task).Has(option::kPreStop)) return false;
+  handle.Report(task_io::StopRequest(task_io::WithHealthOutput(kUnhealthy, view.health_output)));
+  return true;
 }
 
 // Of one that has ended.
@@ -184,11 +192,13 @@ Async<StepResult> Core::AwaitHealth(Handle& handle) {
       continue;
     }
     if (look.view->health == Health::kUnhealthy) {
-      if (!model::Of(*handle.task).Value(option::kMayStartUnhealthy))
+      if (model::Of(*handle.task).Value(option::kMayStartUnhealthy)) {
+        handle.Report(task_io::WithHealthOutput(
+            conditions::TextOf(conditions::TaskReason::kUnhealthySinceStart),
+            look.view->health_output));
+      } else if (!AskAgentToStop(handle, *look.view)) {
         co_return co_await Unhealthy(handle, *look.view);
-      handle.Report(task_io::WithHealthOutput(
-          conditions::TextOf(conditions::TaskReason::kUnhealthySinceStart),
-          look.view->health_output));
+      }
     }
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();
   }
@@ -244,7 +254,7 @@ Async<StepResult> Core::Wait(Handle& handle) {
                               conditions::TextOf(conditions::TaskReason::kUnhealthyButKept),
                               look.view->health_output)
                         : conditions::TextOf(conditions::TaskReason::kStarted));
-    } else if (is_unhealthy) {
+    } else if (is_unhealthy && !AskAgentToStop(handle, *look.view)) {
       co_return co_await Unhealthy(handle, *look.view);
     }
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();

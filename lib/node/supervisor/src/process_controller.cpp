@@ -10,6 +10,7 @@
 #include "jobs/completion.h"
 #include "supervisor/log_reader.h"
 #include "task_io/messages.h"
+#include "task_io/stop_request.h"
 
 namespace swarm::supervisor {
 namespace {
@@ -20,6 +21,11 @@ constexpr const char* kStartUnderWayMessage = "another start of the task is unde
 // How long a stop waits for a launch that is under way. A launch is quick, unless it fills a volume
 // or waits for a file server.
 constexpr Duration kLaunchWaitBeforeKill = std::chrono::seconds(3);
+
+std::string UnhealthyError(bool is_container, const std::string& output) {
+  return task_io::WithHealthOutput(is_container ? "unhealthy container" : "unhealthy process",
+                                   output);
+}
 
 std::string FormatBytes(std::int64_t bytes) {
   constexpr std::int64_t kMebi = 1 << 20;
@@ -315,6 +321,9 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
                        conditions::TextOf(conditions::TaskReason::kUnhealthyButKept),
                        folder_.Health().output)
                  : conditions::TextOf(conditions::TaskReason::kStarted));
+    } else if (state == "unhealthy" && run_settings_.has_pre_stop) {
+      Report(
+          task_io::StopRequest(UnhealthyError(core_->rules().containers, folder_.Health().output)));
     } else if (state == "unhealthy") {
       StopUnhealthy(view);
       return true;
@@ -399,9 +408,7 @@ void ProcessController::Settle(Then then, const ProcessView& view) {
       result.status = Status::Ok();
       break;
     case Then::kReportUnhealthy:
-      result = Fail(task_io::WithHealthOutput(
-          core_->rules().containers ? "unhealthy container" : "unhealthy process",
-          folder_.Health().output));
+      result = Fail(UnhealthyError(core_->rules().containers, folder_.Health().output));
       result.container = ContainerStatus();
       break;
     case Then::kReportUnconnected:

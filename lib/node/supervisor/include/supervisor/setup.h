@@ -57,6 +57,7 @@ struct TaskRunSettings {
   bool may_start_unhealthy = false;
   bool keeps_unhealthy = false;  // see model::Workload::KeepsUnhealthyTask
   bool one_off = false;          // see model::Workload::IsOneOff
+  bool has_pre_stop = false;     // see task_io/stop_request.h
   bool terminal = false;
   std::int64_t memory_limit = 0;
   std::vector<pb::PortConfig> ports;
