@@ -1,9 +1,12 @@
 #include "stacks/data_plan.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 
 #include "image/calls.h"
+#include "model/lenders.h"
 #include "model/service.h"
 #include "output/words.h"
 #include "registry/reference.h"
@@ -31,7 +34,7 @@ bool NamesImage(const std::string& written, const swarmd::v1::Image& image) {
 void AddImageVolumes(Invocation& run, const Plan& plan, DataPlanRequest* request) {
   const auto may_have_data = [](const ServiceStep& step) {
     const pb::ContainerSpec& container = step.spec.task().container();
-    return model::Of(step.spec).HasMounts() ||
+    return model::Of(step.spec).HasMounts() || model::Of(step.spec).Has(option::kStepOf) ||
            (step.stored != nullptr &&
             step.stored->spec().task().container().image() != container.image());
   };
@@ -49,6 +52,29 @@ void AddImageVolumes(Invocation& run, const Plan& plan, DataPlanRequest* request
 
 }  // namespace
 
+void CheckImageVolumesOfSteps(const DataPlanRequest& request, Plan* plan) {
+  for (const ServiceStep& job : plan->services) {
+    const auto lenders = model::LendersOf(model::Of(job.spec));
+    if (!lenders.ok() || lenders->empty() || !lenders->back().optional) continue;
+    const auto owner = std::ranges::find(plan->services, lenders->back().service,
+                                         [](const ServiceStep& one) { return one.name(); });
+    // Compose promises a step no anonymous volume of a service with several replicas.
+    if (owner == plan->services.end() || owner->stored != nullptr ||
+        owner->spec.replicated().replicas() != 1)
+      continue;
+    const int index = static_cast<int>(owner - plan->services.begin());
+    for (const std::string& written : request.services(index).image_volumes()) {
+      const std::string path = model::CleanPath(written);
+      if (model::Of(owner->spec).MountAt(path) || model::Of(job.spec).MountAt(path)) continue;
+      plan->errors.push_back(fmt::format(
+          "{0}: the step runs before service {1} has its image's VOLUME {2}, so what it writes "
+          "there would be lost; mount a named volume there, or give the step its own with "
+          "`volumes: [{2}]`",
+          job.where, owner->key, path));
+    }
+  }
+}
+
 Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   DataPlanRequest request;
   request.set_stack(stack);
@@ -61,6 +87,7 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   }
   for (const pb::Service* orphan : plan->orphans) request.add_removed(NameOf(*orphan));
   AddImageVolumes(run, *plan, &request);
+  CheckImageVolumesOfSteps(request, plan);
   const auto answer = run.client.Call(swarmd::v1::LocalVolumes::kGetDataPlan, request);
   if (IsUnanswered(answer.status())) return answer.status();
   if (!answer.ok()) {

@@ -223,6 +223,7 @@ class Planner {
       ChooseAction(stack_.name, names_, &step, &plan_);
       RestartWithDependencies(service, steps, plan_, &step);
       CheckVolumesOfStep(service, step);
+      CheckFillingOfVolumes(service, step);
       if (service.renewal && !step.renews_image && KeepsItsTag(step))
         step.description.push_back(rollout::NewContentText(step.spec.task().container().image()));
       WarnOfImage(step);
@@ -252,6 +253,42 @@ class Planner {
                        " has its anonymous volume at ", path,
                        "; give that volume a name, or give the step its own with `volumes: [", path,
                        "]`"));
+    }
+  }
+
+  // An image fills only an empty volume, so the service's image must be the first to mount it.
+  void CheckFillingOfVolumes(const convert::StackService& service, const ServiceStep& step) {
+    if (service.pre_start_of.empty()) return;
+    const auto owner = std::ranges::find(stack_.services, service.pre_start_of,
+                                         [](const auto& one) { return one.first; });
+    // The Compose container that the service replaces has filled its volumes.
+    if (owner == stack_.services.end() || owner->second.has_compose_image) return;
+    const pb::ServiceSpec& wanted = owner->second.spec;
+    if (HaveSameImage(wanted, service.spec) || rollout::HaveSameTag(wanted, service.spec)) return;
+    for (const model::Mount& mount : model::Of(service.spec).Mounts()) {
+      if (!mount.Is(model::Mount::Kind::kVolume) || !mount.writable() ||
+          mount.declaring_stack() == nullptr)
+        continue;
+      const auto fills = [&mount](const pb::ServiceSpec& spec) {
+        return std::ranges::any_of(model::Of(spec).Mounts(), [&mount](const model::Mount& one) {
+          return one.source() == mount.source() && !one.spec().volume_options().nocopy();
+        });
+      };
+      const auto fills_before = [&](const ServiceStep::Need& need) {
+        const convert::StackService& earlier = stack_.services[need.step].second;
+        return earlier.pre_start_of == service.pre_start_of && fills(earlier.spec);
+      };
+      const auto has_filled = [&fills](const pb::Service& stored) { return fills(stored.spec()); };
+      if (!fills(wanted) || std::ranges::any_of(step.needs, fills_before) ||
+          std::ranges::any_of(state_.services.services(), has_filled))
+        continue;
+      return Refuse(
+          step.where,
+          absl::StrCat("the step has another image than service ", service.pre_start_of,
+                       ", and could write to the new volume ", mount.source(),
+                       " before the service's image has filled it. If the volume needs no files "
+                       "from that image, add :nocopy to the service's mount. Otherwise put the "
+                       "step `{entrypoint: 'true'}` before this one"));
     }
   }
 

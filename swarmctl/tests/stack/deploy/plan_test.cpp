@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "stacks/data_plan.h"
 #include "stacks/dependants.h"
 #include "stacks/print.h"
 
@@ -238,6 +239,35 @@ TEST_F(PlanTest, AStepCannotUseAnAnonymousVolumeThatDoesNotExistYet) {
   EXPECT_THAT(PlanFor(Web("volumes: [/data], pre_start: [{volumes: [/data]}]")).errors, IsEmpty());
   Store(Web("volumes: [/data]"));
   EXPECT_THAT(PlanFor(file).errors, IsEmpty());
+}
+
+TEST_F(PlanTest, AStepCannotUseAVolumeOfTheImageThatDoesNotExistYet) {
+  const auto errors = [this](const std::string& keys) {
+    Plan plan = PlanFor(Web(keys));
+    swarmd::v1::DataPlanRequest request;
+    while (request.services_size() < std::ssize(plan.services))
+      request.add_services()->add_image_volumes("/data/");
+    CheckImageVolumesOfSteps(request, &plan);
+    return plan.errors;
+  };
+  EXPECT_THAT(errors("pre_start: [{command: a}]"), ElementsAre(HasSubstr("VOLUME /data,")));
+  EXPECT_THAT(errors("pre_start: [{volumes: [/data]}]"), IsEmpty());
+  EXPECT_THAT(errors("volumes: ['/srv/d:/data'], pre_start: [{command: a}]"), IsEmpty());
+  Store(Web(""));
+  EXPECT_THAT(errors("pre_start: [{command: a}]"), IsEmpty());
+}
+
+TEST_F(PlanTest, AStepWithAnotherImageIsNotTheFirstToWriteToAVolume) {
+  const auto errors = [this](const std::string& mount, const std::string& steps) {
+    const std::string keys = "volumes: ['" + mount + "'], pre_start: [" + steps + "]";
+    return PlanFor(Web(keys) + "volumes: {d: {}}").errors;
+  };
+  EXPECT_THAT(errors("d:/d", "{image: j}"), ElementsAre(HasSubstr("new volume s_d")));
+  EXPECT_THAT(errors("d:/d", "{entrypoint: 'true'}, {image: j}, {image: k}"), IsEmpty());
+  EXPECT_THAT(errors("d:/d:nocopy", "{image: j}"), IsEmpty());
+  EXPECT_THAT(errors("d:/d:ro", "{image: j}"), IsEmpty());
+  Store(Web("volumes: ['d:/d']") + "volumes: {d: {}}");
+  EXPECT_THAT(errors("d:/d", "{image: j}"), IsEmpty());
 }
 
 TEST_F(PlanTest, AChangedHookIsNamedWithoutItsContent) {
