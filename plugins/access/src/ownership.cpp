@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "model/service.h"
 #include "model/stack.h"
 #include "registry/reference.h"
 
@@ -234,17 +235,27 @@ bool Ownership::OwnsService(const std::string& name) const {
   return from_.Owns(found->front()->spec().annotations());
 }
 
-bool Ownership::OthersAnswerTo(const std::string& name, const std::string& network_id) const {
-  const auto same = [&name](const std::string& other) {
-    return base::EqualsIgnoreCase(name, other);
-  };
+const std::vector<std::shared_ptr<const pb::Service>>& Ownership::other_services() const {
   if (!other_services_) {
     other_services_.emplace();
     ForEach<pb::Service>(*from_.view, By::All(), [this](const auto& service) {
       if (!from_.Owns(service->spec().annotations())) other_services_->push_back(service);
     });
   }
-  for (const auto& service : *other_services_) {
+  return *other_services_;
+}
+
+bool Ownership::OthersHaveContainerName(std::string_view name) const {
+  return std::ranges::any_of(other_services(), [name](const auto& service) {
+    return model::Of(service->spec()).Value(option::kContainerName) == name;
+  });
+}
+
+bool Ownership::OthersAnswerTo(const std::string& name, const std::string& network_id) const {
+  const auto same = [&name](const std::string& other) {
+    return base::EqualsIgnoreCase(name, other);
+  };
+  for (const auto& service : other_services()) {
     for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(service->spec())) {
       if (attachment->target() != network_id) continue;
       if (same(service->spec().annotations().name())) return true;

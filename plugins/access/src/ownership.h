@@ -48,6 +48,8 @@ class Ownership {
   bool OwnsService(const std::string& name) const;
   // Returns whether another team's service answers to this name on the network.
   bool OthersAnswerTo(const std::string& name, const std::string& network_id) const;
+  // Returns whether another team's service has this `container_name`.
+  bool OthersHaveContainerName(std::string_view name) const;
 
   const OwnerTable& volumes() const;
   const OwnerTable& images() const;
@@ -61,6 +63,7 @@ class Ownership {
   // can produce any text.
   bool MayMatchOtherStack(std::string_view beginning, std::string_view stack) const;
   const std::set<std::string>& stacks() const;
+  const std::vector<std::shared_ptr<const pb::Service>>& other_services() const;
   // Returns the stack patterns of all deployers' grants.
   const std::set<std::string>& patterns() const;
   // The images that services run, without tags.

@@ -183,6 +183,7 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
   SWARM_RETURN_IF_ERROR(CheckStackOfMounts(lookups, spec));
   SWARM_RETURN_IF_ERROR(CheckServiceFields(lookups.from, spec, stored));
   SWARM_RETURN_IF_ERROR(CheckNearLabel(lookups, spec, stored));
+  SWARM_RETURN_IF_ERROR(CheckContainerName(lookups, spec, stored));
   // Managers store a service without checking that its networks exist. So check that here, except
   // in a dry run, which may name a network that is only planned.
   for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {

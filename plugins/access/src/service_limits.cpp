@@ -303,4 +303,28 @@ Status CheckAliases(Lookups& lookups, const pb::ServiceSpec& spec, const pb::Ser
   return Status::Ok();
 }
 
+Status CheckContainerName(const Lookups& lookups, const pb::ServiceSpec& spec,
+                          const pb::ServiceSpec* stored) {
+  constexpr std::size_t kShortIdLength = 12;
+  const std::string name(model::Of(spec).Value(option::kContainerName));
+  if (name.empty() ||
+      (stored != nullptr && model::Of(*stored).Value(option::kContainerName) == name))
+    return Status::Ok();
+  // An engine prefers a name to the beginning of an ID.
+  const bool is_like_id = name.size() >= kShortIdLength &&
+                          name.find_first_not_of("0123456789abcdef") == std::string::npos;
+  // Compose's names have the form STACK-SERVICE-NUMBER.
+  const bool is_numbered =
+      name.find_first_not_of("0123456789", name.rfind('-') + 1) == std::string::npos;
+  // An engine drops a leading slash from a name.
+  if (!is_like_id && !name.contains('/') && !lookups.names.OthersHaveContainerName(name) &&
+      lookups.names.ReservingStackOf(name, model::StackOf(spec), is_numbered ? "_-" : "_").empty())
+    return Status::Ok();
+  return {Code::kPermissionDenied, "service " + spec.annotations().name() +
+                                       " may not have the container_name " + name +
+                                       ", because that could name a container of another "
+                                       "stack\nhint: remove it, or begin it with " +
+                                       model::StackOf(spec) + "_"};
+}
+
 }  // namespace swarm::access

@@ -33,4 +33,9 @@ void LeaveOutShortAlias(Lookups& lookups, pb::ServiceSpec* spec, const pb::Servi
 // Returns PermissionDenied if the service would get the traffic of another stack's service.
 Status CheckAliases(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored);
 
+// Returns PermissionDenied if `docker exec NAME` could enter this service instead of another
+// team's.
+Status CheckContainerName(const Lookups& lookups, const pb::ServiceSpec& spec,
+                          const pb::ServiceSpec* stored);
+
 }  // namespace swarm::access

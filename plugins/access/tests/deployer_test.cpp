@@ -189,6 +189,20 @@ TEST_F(DeployerTest, AShortAliasThatAnotherStackHasIsLeftOutAndStaysOut) {
   EXPECT_THAT(aliases(updated), testing::ElementsAre("front"));
 }
 
+TEST_F(DeployerTest, CannotTakeTheNameOfAnotherTeamsContainer) {
+  const auto named = [](const std::string& name) {
+    return "labels { key: 'swarm.container-name' value: '" + name + "' }";
+  };
+  Put(Parsed<pb::Service>("id: 'blog-db' spec " + SpecText("blog_db", "blog", "", named("db"))));
+  for (const char* name : {"db", "/db", "blog-web-1", "blog_web", "0123456789ab"})
+    EXPECT_THAT(Create("", named(name)), Says("may not have the container_name")) << name;
+  for (const char* name : {"cache", "blog-reader", "shop-web-1", "shop_db"})
+    EXPECT_EQ(Create("", named(name)), "allowed") << name;
+  // A name that an administrator has given stays.
+  Put(Parsed<pb::Service>("id: 'web' spec " + SpecText("shop_web", "shop", "", named("db"))));
+  EXPECT_EQ(Update(SpecText("shop_web", "shop", "force_update: 1", named("db"))), "allowed");
+}
+
 TEST_F(DeployerTest, BridgeNetworkIsListedButNeedsAPermission) {
   Put(Parsed<pb::Network>(
       "id: 'bridge-id' spec { annotations { name: 'bridge' } driver_config { name: 'bridge' } }"));
