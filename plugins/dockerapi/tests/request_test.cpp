@@ -4,6 +4,7 @@
 
 #include "filters.h"
 #include "responses.h"
+#include "tasks/missed_starts.h"
 
 namespace swarm::dockerapi {
 namespace {
@@ -57,6 +58,27 @@ TEST(FiltersTest, ReadsBothObjectsAndListsOfValues) {
   for (const char* wrong : {"x", "[]", R"({"label":1})", R"({"label":[1]})"}) {
     EXPECT_FALSE(Filters::Read(wrong, {"label"}).ok()) << wrong;
   }
+}
+
+TEST(RequestTest, ASubscriptionBeginsWithTheSameClientsList) {
+  MissedStarts missed;
+  const auto since = [&missed](const std::string& client, const std::string& target, int second) {
+    Request request;
+    EXPECT_TRUE(http::ReadTarget(target, &request));
+    request.headers = {{"user-agent", client}};
+    missed.Apply(&request, WallTime(std::chrono::seconds(second)));
+    return std::string(request.Query("since"));
+  };
+  const std::string events = "/events?filters=%7B%22type%22:%5B%22container%22%5D%7D";
+  for (const char* client : {"proxy", "Docker-Client/29"})
+    EXPECT_EQ(since(client, "/containers/json", 100), "");
+  EXPECT_EQ(since("proxy", "/containers/json", 101), "");
+  EXPECT_EQ(since("proxy", events, 102), "100");
+  EXPECT_EQ(since("notifier", events, 102), "");
+  EXPECT_EQ(since("Docker-Client/29", events, 102), "");
+  EXPECT_EQ(since("proxy", "/events", 102), "");
+  EXPECT_EQ(since("proxy", events + "&since=5", 102), "5");
+  EXPECT_EQ(since("proxy", events, 112), "");
 }
 
 }  // namespace
