@@ -207,6 +207,7 @@ class StackImages::Impl {
     }
     FindProviders();
     LookUpAtLeader();
+    HoldSharedTags();
     for (ServiceImage& service : services_) {
       if (service.source == ImageSource::kBuild)
         SWARM_RETURN_IF_ERROR(WithServiceContext(service, PrepareService(service)));
@@ -447,11 +448,21 @@ class StackImages::Impl {
     return asks && tags_.LoadedDigest(service.name).empty();
   }
 
-  // Returns whether a stored service moves to the image that its tag has in the registry now.
+  // As under Compose, one service's pull moves the tag for all services that may be pulled.
+  bool IsTagPulled(const ServiceImage& service) const {
+    const auto pulls = [&](const ServiceImage& other) {
+      return other.name == service.name &&
+             (other.pull.kind == PullPolicy::kAlways ||
+              (other.pull.kind == PullPolicy::kRefresh &&
+               run_.now - other.pulled_at >= other.pull.refresh_after));
+    };
+    return service.pull.kind != PullPolicy::kNever && std::ranges::any_of(services_, pulls);
+  }
+
+  // Returns whether a stored service moves to the image that its tag has in the registry now,
+  // unless HoldSharedTags prevents it.
   bool FollowsTag(const ServiceImage& service) const {
-    if (service.pull.kind == PullPolicy::kAlways) return true;
-    if (service.pull.kind == PullPolicy::kRefresh)
-      return run_.now - service.pulled_at >= service.pull.refresh_after;
+    if (IsTagPulled(service)) return true;
     if (service.pull.kind != PullPolicy::kUnset) return false;
     const bool has_digest = !service.digest_in_name().empty();
     // Without pins, nothing is known of the data in an image's VOLUMEs. Behave as Swarm does.
@@ -466,7 +477,31 @@ class StackImages::Impl {
   }
 
   bool HasData(const ServiceImage& service) const {
-    return tags_.HasData(*service.spec) || tags_.HasData(*service.stored);
+    return tags_.HasData(*service.spec) ||
+           (service.stored != nullptr && tags_.HasData(*service.stored));
+  }
+
+  // Without a pull, a tag stays for all its services if it stays for one. Otherwise an application
+  // would run two versions, and the older one on migrated data.
+  void HoldSharedTags() {
+    if (!ResolveMode().empty() || !tags_.are_pinned()) return;
+    std::set<std::string> warned;
+    for (ServiceImage& service : services_) {
+      if (service.source != ImageSource::kName || !service.query || IsTagPulled(service)) continue;
+      const auto holder = std::ranges::find_if(services_, [&](const ServiceImage& other) {
+        return other.name == service.name &&
+               (other.pull.kind != PullPolicy::kUnset || HasData(other));
+      });
+      if (holder == services_.end()) continue;
+      const Result<RegistryImage>& answer = answers_.at(*service.query);
+      service.query.reset();
+      if (!answer.ok() || answer->digest == service.digest_in_name() ||
+          tags_.Runs(*service.stored, answer->digest) || !warned.insert(service.name).second)
+        continue;
+      run_.Warn(service.name + " has a new image, but its services keep theirs, because " +
+                holder->subject() + (HasData(*holder) ? " has data" : " has a pull_policy") +
+                "; to update them all, deploy with --pull always");
+    }
   }
 
   // Asks the leader about the tags that this machine could not look up. The leader has the nodes'
@@ -576,8 +611,9 @@ class StackImages::Impl {
                   "`swarmctl service restart " +
                   service.spec->annotations().name() + "` pulls the image again");
       }
-      if (tags_.HasDigest(*service.stored) && !tags_.Runs(*service.stored, newest) &&
-          (!renewal || PrefersPull(service.pull)))
+      // A pull comes before whatever a node has under the tag.
+      if (IsTagPulled(service)) renewal.reset();
+      if (!renewal && tags_.HasDigest(*service.stored) && !tags_.Runs(*service.stored, newest))
         renewal = ImageOrigin::kRegistry;
     } else if (!tags_.are_pinned() || is_loaded) {
       return Status::Ok();

@@ -253,6 +253,7 @@ class Deployment {
     plan_.errors = takeover_.errors;
     if (!plan_.errors.empty()) return CheckPlan(run_, stack_.name, &plan_);
     if (!plan_.unchecked.empty()) run_.Warn(plan_.unchecked);
+    DropWarningsOfTakenVolumes(takeover_, &plan_.data);
     PrintNotices(run_, plan_);
     for (const std::string& choice : mounts_.choices) run_.out += Escaped(choice) + "\n";
     return Status::Ok();

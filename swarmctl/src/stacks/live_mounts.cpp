@@ -42,8 +42,8 @@ std::vector<KernelMount> ParseMountinfo(std::string_view text) {
   return out;
 }
 
-std::string MountinfoOf(const std::string& process) {
-  const base::Fd file(open(("/proc/" + process + "/mountinfo").c_str(), O_RDONLY | O_CLOEXEC));
+std::string TextOfProcFile(const std::string& path) {
+  const base::Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   return file ? base::ReadAll(file.get()) : "";
 }
 
@@ -61,7 +61,6 @@ Result<std::vector<model::Mount>> ReplacedMounts(Client& client, const MountFact
   filters.add_service_ids(stored.id());
   filters.add_node_ids(facts.here.id);
   SWARM_ASSIGN_OR_RETURN(const auto tasks, ListTasks(client, filters));
-  const std::string own = MountinfoOf("self");
   std::erase_if(mounts, [&](const model::Mount& mount) {
     std::error_code error;
     const std::string source = std::filesystem::weakly_canonical(mount.source(), error).string();
@@ -70,7 +69,7 @@ Result<std::vector<model::Mount>> ReplacedMounts(Client& client, const MountFact
              const std::string pid = std::to_string(task.status().container().pid());
              return task.status().state() <= pb::RUNNING && task.desired_state() <= pb::RUNNING &&
                     had && had->source() == mount.source() &&
-                    IsSourceReplaced(MountinfoOf(pid), own, source, mount.target());
+                    HasReplacedSource("/proc", pid, source, mount.target());
            });
   });
   return mounts;
@@ -95,6 +94,22 @@ bool IsSourceReplaced(std::string_view container_mounts, std::string_view own_mo
     has_other = has_other || mount.point == target || mount.root == root + "//deleted";
   }
   return has_other;
+}
+
+bool HasReplacedSource(const std::string& proc, const std::string& pid, const std::string& source,
+                       const std::string& target) {
+  const auto read = [&proc](std::string_view process, std::string_view file) {
+    return TextOfProcFile(fmt::format("{}/{}/{}", proc, process, file));
+  };
+  const std::string mounts = read(pid, "mountinfo");
+  if (!IsSourceReplaced(mounts, read("self", "mountinfo"), source, target)) return false;
+  constexpr std::string_view kParent = "PPid:\t";
+  for (const std::string& line : base::Split(read(pid, "status"), '\n')) {
+    if (!line.starts_with(kParent)) continue;
+    const std::string of_parent = read(line.substr(kParent.size()), "mountinfo");
+    return of_parent.empty() || IsSourceReplaced(mounts, of_parent, source, target);
+  }
+  return false;
 }
 
 Status RemountReplacedSources(Invocation& run, const MountFacts& facts, convert::Stack* stack,

@@ -21,6 +21,12 @@ namespace swarm::ctl {
 bool IsSourceReplaced(std::string_view container_mounts, std::string_view own_mounts,
                       const std::string& source, const std::string& target);
 
+// The same for the container whose first process is `pid`. `proc` is the path of /proc. A Docker
+// Engine with its own mount namespace may see another file at `source` than this process does. The
+// container's parent is in that namespace, so it must see the replacement too.
+bool HasReplacedSource(const std::string& proc, const std::string& pid, const std::string& source,
+                       const std::string& target);
+
 // Raises option::kRemounts of the services whose tasks on this machine have a replaced source, and
 // keeps it for the others. Call it after PlaceMounts.
 Status RemountReplacedSources(Invocation& run, const MountFacts& facts, convert::Stack* stack,

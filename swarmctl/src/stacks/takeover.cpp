@@ -145,6 +145,7 @@ class TakeoverPlanner {
       for (const auto& [target, name] : container->volumes()) {
         if (TakesVolumeAt(service.spec, target)) {
           kept.push_back("the volume at " + target);
+          ++out_.volumes[{service.spec.annotations().name(), target}];
         } else if (!model::Of(service.spec).IsDisposable()) {
           out_.warnings.push_back(fmt::format(
               "{} now has another mount at {}, so the files of container {} stay behind in the "
@@ -192,6 +193,18 @@ Takeover PlanTakeover(const swarmd::v1::StackImageFacts& facts, const pb::ListNo
         hostname));
   }
   return out;
+}
+
+void DropWarningsOfTakenVolumes(const Takeover& takeover,
+                                std::vector<swarmd::v1::VolumeNotice>* notices) {
+  for (const auto& [place, count] : takeover.volumes) {
+    const auto is_about_it = [&place](const swarmd::v1::VolumeNotice& notice) {
+      return notice.service() == place.first && notice.text().starts_with(place.second + " ") &&
+             notice.text().contains(" starts empty: ");
+    };
+    // With more warnings than volumes, some replica does leave its files behind.
+    if (std::ranges::count_if(*notices, is_about_it) <= count) std::erase_if(*notices, is_about_it);
+  }
 }
 
 }  // namespace swarm::ctl

@@ -3,11 +3,14 @@
 // has to bring the task to that node, and to refuse if it cannot.
 #pragma once
 
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "convert/stack.h"
 #include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/local_volumes.pb.h"
 
 namespace swarm::ctl {
 
@@ -15,6 +18,8 @@ struct Takeover {
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
   std::vector<std::string> notes;
+  // The number of volumes that are taken over, by service name and target.
+  std::map<std::pair<std::string, std::string>, int> volumes;
 };
 
 bool HasComposeContainers(const swarmd::v1::StackImageFacts& facts);
@@ -23,5 +28,10 @@ bool HasComposeContainers(const swarmd::v1::StackImageFacts& facts);
 // `stored` has the stack's present services.
 Takeover PlanTakeover(const swarmd::v1::StackImageFacts& facts, const pb::ListNodesResponse& nodes,
                       const pb::ListServicesResponse& stored, convert::Stack* stack);
+
+// The leader warns that a new service does not get the anonymous volumes of a removed one. It does
+// not know that the node hands those of Compose over again, so this drops its warnings about them.
+void DropWarningsOfTakenVolumes(const Takeover& takeover,
+                                std::vector<swarmd::v1::VolumeNotice>* notices);
 
 }  // namespace swarm::ctl

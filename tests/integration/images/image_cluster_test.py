@@ -261,18 +261,22 @@ class ImageClusterTest(unittest.TestCase):
         common = {"image": name, "network_mode": "none", "restart": "always",
                   "deploy": {"update_config": {"monitor": "1ms"}}}
         file = self.folder / "compose.yaml"
-        file.write_text(json.dumps({"services": {"web": common, "db": {**common, "volumes": ["/data"]}}}))
+        services = {"web": common, "db": {**common, "volumes": ["/data"]}}
 
         def deploy(*flags):
+            file.write_text(json.dumps({"services": services}))
             self.first.ctl("stack", "deploy", "s", "-c", file, *flags)
-            return [self.first.ctl("exec", service, "--", "/busybox", "cat", "/version").strip()
-                    for service in ("s_web", "s_db")]
+            return [self.first.ctl("exec", f"s_{key}", "--", "/busybox", "cat", "/version").strip()
+                    for key in services]
         deploy()
         registry.paths.update(Image("v2").served("team/app"))
         self.first.ctl("service", "restart", "--wait", "s_web", "s_db")
-        self.assertEqual(deploy("--pull", "missing"), ["v1", "v1"])
-        self.assertEqual(deploy(), ["v2", "v1"])
+        self.assertEqual(deploy(), ["v1", "v1"])
         self.assertEqual(deploy("--pull", "always"), ["v2", "v2"])
+        registry.paths.update(Image("v3").served("team/app"))
+        del services["db"]
+        self.assertEqual(deploy("--pull", "missing"), ["v2"])
+        self.assertEqual(deploy(), ["v3"])
 
     def test_dockers_client_pulls_tags_and_removes(self):
         worker, old, new = self.add("w1"), Image("first-version"), Image("second-version")

@@ -204,8 +204,9 @@ TEST_F(StackImagesTest, ATagIsNotPinnedUnasked) {
 
 TEST_F(StackImagesTest, ALaterDeploymentPullsForServicesWithoutData) {
   const std::string first = Publish("app:1");
-  for (const char* key : {"web", "db", "job"}) {
-    Add(key, Remote("app:1"));
+  Publish("db:1");
+  for (const std::string key : {"web", "db", "job"}) {
+    Add(key, Remote(key == "db" ? "db:1" : "app:1"));
     SetRuns(key, first);
   }
   SetRuns("db", first).set_has_data(true);
@@ -214,6 +215,7 @@ TEST_F(StackImagesTest, ALaterDeploymentPullsForServicesWithoutData) {
   EXPECT_THAT(renewals_, IsEmpty());
 
   const std::string second = Publish("app:1", R"({"new":""})");
+  Publish("db:1", R"({"new":""})");
   Deploy();
   EXPECT_THAT(renewals_, ElementsAre("web pulls"));
   EXPECT_EQ(StoredImage(), Remote("app:1"));
@@ -229,6 +231,43 @@ TEST_F(StackImagesTest, ALaterDeploymentPullsForServicesWithoutData) {
   SetRuns("web", first).set_registry_digest(second);
   EXPECT_EQ(Deploy(), "") << "the leader reaches the registry";
   EXPECT_THAT(renewals_, ElementsAre("web pulls"));
+}
+
+TEST_F(StackImagesTest, ASharedTagMovesForAllItsServicesOrForNone) {
+  const std::string first = Publish("app:1");
+  for (const char* key : {"web", "db"}) {
+    Add(key, Remote("app:1"));
+    SetRuns(key, first);
+  }
+  SetRuns("db", first).set_has_data(true);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Deploy(), "");
+
+  Publish("app:1", R"({"new":""})");
+  EXPECT_THAT(Deploy(), HasSubstr("s_db has data; to update them all, deploy with --pull always"));
+  EXPECT_THAT(renewals_, IsEmpty());
+  EXPECT_EQ(Deploy({"--pull", "always"}), "");
+  EXPECT_THAT(renewals_, ElementsAre("web pulls", "db pulls"));
+  file_.services[0].second.pull.kind = convert::PullPolicy::kAlways;
+  EXPECT_EQ(Deploy(), "");
+  EXPECT_THAT(renewals_, ElementsAre("web pulls", "db pulls"));
+
+  SetRuns("db", first).set_has_data(false);
+  file_.services[0].second.pull.kind = convert::PullPolicy::kMissing;
+  EXPECT_THAT(Deploy(), HasSubstr("s_web has a pull_policy"));
+  EXPECT_THAT(renewals_, IsEmpty());
+}
+
+TEST_F(StackImagesTest, APullIgnoresWhatAnEngineHasUnderTheTag) {
+  const std::string digest = Publish("app:1");
+  Add("web", Remote("app:1"));
+  (*SetRuns("web", digest).mutable_pin()->mutable_tagged_ids())["n1"] = kOtherDigest;
+  swarmd::v1::EngineReport& engine = *images_.mutable_of_stack()->add_engines();
+  engine.set_node_id("n1");
+  engine.add_tags()->set_name(Remote("app:1"));
+  engine.mutable_tags(0)->set_id(kPushedDigest);
+  Deploy();
+  EXPECT_EQ(Deploy({"--pull", "always"}), "");
+  EXPECT_THAT(renewals_, IsEmpty());
 }
 
 TEST_F(StackImagesTest, PullPolicySaysWhenToPull) {

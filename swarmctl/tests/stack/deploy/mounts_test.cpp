@@ -498,6 +498,25 @@ TEST(LiveMountTest, AMountFollowsItsFileAndNotItsPath) {
   EXPECT_FALSE(IsSourceReplaced("", own, "/srv", "/c")) << "the task has ended";
 }
 
+TEST(LiveMountTest, AnEngineMaySeeAnotherFileAtTheSource) {
+  std::string proc = testing::TempDir() + "swarm-proc-XXXXXX";
+  ASSERT_NE(mkdtemp(proc.data()), nullptr);
+  const auto write = [&proc](const std::string& process, const char* file, const char* text) {
+    std::filesystem::create_directory(proc + "/" + process);
+    std::ofstream(proc + "/" + process + "/" + file) << text;
+  };
+  const auto replaced = [&proc] { return HasReplacedSource(proc, "9", "/etc/hostname", "/h"); };
+  write("self", "mountinfo", "1 0 8:1 / / rw\n");
+  write("9", "mountinfo", "8 7 8:1 /engine/hostname /h rw\n");
+  write("9", "status", "Pid:\t9\nPPid:\t5\n");
+  EXPECT_TRUE(replaced()) << "the parent is hidden";
+  write("5", "mountinfo", "1 0 8:1 / / rw\n");
+  EXPECT_TRUE(replaced());
+  write("5", "mountinfo", "1 0 8:1 / / rw\n2 1 8:1 /engine/hostname /etc/hostname rw\n");
+  EXPECT_FALSE(replaced());
+  std::filesystem::remove_all(proc);
+}
+
 TEST_F(ProjectMountsTest, EveryPathHasAValidName) {
   for (const std::string& stack : {std::string("s"), std::string(43, 's')}) {
     for (const std::string& path : {std::string("."), "../ü _" + std::string(300, 'x')}) {

@@ -89,6 +89,22 @@ TEST_F(TakeoverTest, AServiceNeverStartsWithoutItsDataOrBesideItsContainer) {
   EXPECT_EQ(Errors(), "") << "a service that exists has data of its own";
 }
 
+TEST_F(TakeoverTest, AVolumeThatIsTakenOverAgainDoesNotStartEmpty) {
+  AddContainer("n2");
+  const auto left_of = [this](const std::vector<std::string>& targets) {
+    std::vector<swarmd::v1::VolumeNotice> notices;
+    for (const std::string& target : targets) {
+      notices.emplace_back().set_service("s_db");
+      notices.back().set_text(target + " starts empty: its files stay in volume v on node n2");
+    }
+    DropWarningsOfTakenVolumes(Plan(), &notices);
+    return notices.size();
+  };
+  EXPECT_EQ(left_of({"/data"}), 0U);
+  EXPECT_EQ(left_of({"/data", "/data2"}), 1U);
+  EXPECT_EQ(left_of({"/data", "/data"}), 2U) << "Compose ran only one of the replicas";
+}
+
 TEST_F(TakeoverTest, ANamedVolumeInTheFileComesFirst) {
   AddContainer("n2");
   pb::Mount& mount = *Db().mutable_task()->mutable_container()->add_mounts();
