@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 
 #include "conditions/task_notes.h"
 #include "conditions/task_status.h"
@@ -58,6 +59,7 @@ void DataGuard::Add(const pb::Task& task, const Circumstances& circumstances) {
   if (user.expected.empty() && user.written.empty()) return;
   user.name = service.name() + "." + std::to_string(task.slot());
   user.service_id = task.service_id();
+  user.executor = circumstances.executor;
   user.writer = {service, container, conditions::IsStrictWriter(task.annotations())};
   user.writes_folder = std::ranges::any_of(
       user.written, [](const auto& data) { return data.first.starts_with('/'); });
@@ -146,6 +148,9 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
   const volumes::WrittenData& data = user.written.at(key);
   const auto [first, end] = findings.volumes.equal_range(data.name);
   const bool is_slot_data = data.target.empty();
+  const bool follows_other = user.awaits_predecessor && other.name == user.name;
+  if (follows_other && first == end && silent_executors_.contains(other.executor))
+    return DataWaitStatus(data.name, ": " + findings.lists.message());
   if (first == end ? is_slot_data : first->second.probe().state() == FolderProbe::NO_FOLDER)
     return Status::Ok();
   const auto wait = [&](const std::string& name, const char* why) {
@@ -159,7 +164,7 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
                 "the other service, or mount it read-only");
   }
   if (user.writer.shares || other.writer.shares) return Status::Ok();
-  if (user.awaits_predecessor && other.name == user.name) {
+  if (follows_other) {
     const auto kept = std::ranges::find_if(first, end, [](const auto& volume) {
       return !model::IsScratchTarget(volume.second.slot().target());
     });
@@ -344,6 +349,10 @@ void DataGuard::OnLists(const std::set<std::string>& task_ids, const VolumeLists
   // whether they have a database of their own.
   for (const std::string& id : neighbours) {
     for (const auto& [key, data] : tasks_.at(id).written) names.insert(data.name);
+  }
+  silent_executors_.clear();
+  for (const auto& [store, list] : std::views::zip(stores_, lists)) {
+    if (!list.ok()) silent_executors_.insert(store.executor);
   }
   Status listed;
   std::vector<NodeVolume> wanted;

@@ -42,6 +42,7 @@ class DataGuard final : public TaskStep, public std::enable_shared_from_this<Dat
   struct User {
     std::string name;  // "shop_db.1"
     std::string service_id;
+    std::string executor;
     volumes::Writer writer;
     bool writes_folder = false;
     bool awaits_predecessor = false;  // option::kStopFirstWithData
@@ -86,6 +87,7 @@ class DataGuard final : public TaskStep, public std::enable_shared_from_this<Dat
   const std::weak_ptr<Loop> weak_loop_;
   const Clock& clock_;
   const VolumeStores stores_;
+  std::set<std::string> silent_executors_;  // those that listed no volumes in the latest round
   Function<void(const std::string&)> resume_;
   std::unordered_map<std::string, User> tasks_;           // by id
   std::map<std::string, std::set<std::string>> writers_;  // task IDs, by key of User::written

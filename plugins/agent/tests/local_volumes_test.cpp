@@ -463,6 +463,25 @@ TEST_F(LocalVolumesTest, ANewDatabaseGetsNoSecondServerEvenAfterARestartOfTheAge
   EXPECT_EQ(StatusOf("two").state(), pb::RUNNING);
 }
 
+TEST_F(LocalVolumesTest, ASuccessorAwaitsTheVolumeOfItsImageAlsoWhileNoneCanBeListed) {
+  pb::Task old = User("old", "");
+  ASSERT_EQ(AddAndGetWaitReason(old), "runs");
+  const pb::Task& made = first.tasks["old"].made_from;
+  const NodeVolume slot =
+      volumes::VolumeOf(volumes::WithSlotSource(made, made.spec().container().mounts(0)));
+  first.AddProbed(slot.name());
+  first.kept[slot.name()].MergeFrom(slot);
+
+  pb::Task next = User("next", "");
+  next.mutable_spec()->mutable_container()->clear_mounts();
+  (*next.mutable_service_annotations()->mutable_labels())["swarm.stop-first-with-data"] = "true";
+  first.down = true;
+  EXPECT_NE(AddAndGetWaitReason(next), "runs");
+  first.down = false;
+  rig.sim.RunFor(10s);
+  EXPECT_THAT(StatusOf("next").err(), HasSubstr("written by task old"));
+}
+
 TEST_F(LocalVolumesTest, ADatabaseIsSharedOnlyWithinAStackOrWithTheSharedLabel) {
   AddDatabase("db", FolderProbe::NESTED);
   EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_db")), "runs");

@@ -1,6 +1,6 @@
 // Where the new task of a slot goes while the old task still runs.
+#include "conditions/node_report.h"
 #include "conditions/task_notes.h"
-#include "conditions/task_status.h"
 #include "model/options.h"
 #include "scheduler_world.h"
 
@@ -10,7 +10,7 @@ namespace {
 class SuccessorsTest : public SchedulerWorld {
  protected:
   // Runs two replicas of one CPU each. The node of the first has `cpus`, and other tasks too.
-  void RunPair(int cpus) {
+  void RunPair(int cpus, const std::string& message = "started; nothing listens on port 9229") {
     world_.AddNode("n1", [cpus](pb::Node& node) { Offer(node, cpus, 0); });
     world_.AddNode("n2", [](pb::Node& node) { Offer(node, 4, 0); });
     world_.AddService("other", 3);
@@ -25,10 +25,10 @@ class SuccessorsTest : public SchedulerWorld {
       task.node_id = "n1";
       task.status.state = pb::RUNNING;
     });
-    AddTasks("web", 2, "old", [](Task& task) {
+    AddTasks("web", 2, "old", [message](Task& task) {
       task.node_id = "n" + std::to_string(task.slot);
       task.status.state = pb::RUNNING;
-      task.status.message = conditions::TextOf(conditions::TaskReason::kIdlePorts) + "9229";
+      task.status.message = message;
       task.endpoint = TwoPorts();
     });
     Start();
@@ -59,6 +59,20 @@ TEST_F(SuccessorsTest, ATaskThatStartsFirstAvoidsTheOtherReplica) {
   EXPECT_EQ(next->node_id, "n1");
   EXPECT_EQ(conditions::NoteOf(*next, conditions::SlotNote::kNeedsEndOf), "");
   EXPECT_EQ(conditions::NoteOf(*next, conditions::SlotNote::kAwaitsPorts), "80");
+}
+
+TEST_F(SuccessorsTest, NoPortIsAwaitedIfThePredecessorsNodeChecksNone) {
+  RunPair(4, "started");
+  EXPECT_EQ(conditions::NoteOf(*Successor(pb::RUNNING), conditions::SlotNote::kAwaitsPorts), "");
+}
+
+TEST_F(SuccessorsTest, AllPortsAreAwaitedIfThePredecessorsNodeFindsNoneClosed) {
+  RunPair(4, "started");
+  world_.EditNode("n1", [](pb::Node& node) {
+    conditions::Set(conditions::NodeFact::kFeatures, "any", node.mutable_description());
+  });
+  EXPECT_EQ(conditions::NoteOf(*Successor(pb::RUNNING), conditions::SlotNote::kAwaitsPorts),
+            "80, 9229");
 }
 
 TEST_F(SuccessorsTest, WithoutRoomForBothItTakesItsPredecessorsPlace) {

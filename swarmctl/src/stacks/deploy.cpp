@@ -214,7 +214,8 @@ class Deployment {
     }
     KeepNearLabels(stored_, &stack_);
     LabelDefiningFiles(&stack_);
-    AddLifecycleDefaults(&stack_);
+    const auto nodes = run_.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
+    AddLifecycleDefaults(nodes.ok() ? *nodes : pb::ListNodesResponse(), &stack_);
     return LabelProjectNode(run_, facts_, stored_, &stack_);
   }
 

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "conditions/node_report.h"
 #include "model/namespaces.h"
 #include "model/service.h"
+#include "peers/peers.h"
 
 namespace swarm::ctl {
 namespace {
@@ -18,6 +20,12 @@ void TurnOnByDefault(const option::Declaration& wanted, pb::ServiceSpec* spec) {
 bool IsOnHostNetwork(const model::Service& service) {
   return std::ranges::contains(service.task().networks(), "host",
                                &pb::NetworkAttachmentConfig::target);
+}
+
+// Such a node would give an image's VOLUME to both tasks. A Docker Engine gives each task its own.
+bool IgnoresStopFirstWithData(const pb::Node& node) {
+  return peers::RunsSwarmd(node.description()) && node.status().state() != pb::NodeStatus::DOWN &&
+         conditions::ValueOf(node.description(), conditions::NodeFact::kFeatures).empty();
 }
 
 void StartFirstByDefault(convert::StackService* service) {
@@ -36,7 +44,8 @@ void StartFirstByDefault(convert::StackService* service) {
 
 }  // namespace
 
-void AddLifecycleDefaults(convert::Stack* stack) {
+void AddLifecycleDefaults(const pb::ListNodesResponse& nodes, convert::Stack* stack) {
+  const bool is_data_safe = std::ranges::none_of(nodes.nodes(), IgnoresStopFirstWithData);
   for (auto& [key, service] : stack->services) {
     TurnOnByDefault(option::kMayStartUnhealthy, &service.spec);
     const model::Service wanted = model::Of(service.spec);
@@ -45,7 +54,8 @@ void AddLifecycleDefaults(convert::Stack* stack) {
     if (!model::HasHealthCheck(wanted.task()) && !wanted.HasHostPort() &&
         !model::HasSharedNetwork(wanted))
       TurnOnByDefault(option::kAwaitPorts, &service.spec);
-    if (!service.has_update_order && !IsOnHostNetwork(wanted) && !wanted.HoldsSomethingAlone())
+    if (is_data_safe && !service.has_update_order && !IsOnHostNetwork(wanted) &&
+        !wanted.HoldsSomethingAlone())
       StartFirstByDefault(&service);
   }
 }

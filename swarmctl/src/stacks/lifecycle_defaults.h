@@ -3,10 +3,11 @@
 #pragma once
 
 #include "convert/stack.h"
+#include "swarmkit/v1/control.pb.h"
 
 namespace swarm::ctl {
 
 // Call it once the mounts are final, because they decide which task may start first.
-void AddLifecycleDefaults(convert::Stack* stack);
+void AddLifecycleDefaults(const pb::ListNodesResponse& nodes, convert::Stack* stack);
 
 }  // namespace swarm::ctl

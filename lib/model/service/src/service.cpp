@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kit/caller.h"
+#include "model/lenders.h"
 #include "model/namespaces.h"
 
 namespace swarm::model {
@@ -181,6 +182,9 @@ bool Service::HasVisitors() const {
 bool Service::HoldsSomethingAlone() const {
   const auto keys = MembersOf(option::kContainerKey);
   if (keys.contains("cdi_devices") || keys.contains("device_cgroup_rules")) return true;
+  // The anonymous volumes of a lender are not among the mounts.
+  const auto lenders = LendersOf(*this);
+  if (!lenders.ok() || !std::ranges::all_of(*lenders, &Lender::read_only)) return true;
   return !DataAllowsTwoTasks() || HasHostPort() || !Value(option::kDevices).empty() ||
          !Value(option::kGpus).empty() || !AllowsOverlap(*this);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "conditions/node_report.h"
 #include "conditions/task_status.h"
 #include "mesh/ports.h"
 #include "slots/handover.h"
@@ -13,6 +14,17 @@ bool IsTcpInMesh(const pb::PortConfig& port) {
   return port.protocol() == pb::PortConfig::TCP && port.publish_mode() == pb::PortConfig::INGRESS;
 }
 
+// Whether the task's message names all its closed ports. A Docker Engine and a node without
+// features say "started" without looking.
+bool ReportsIdlePorts(const Reader& store, const Task& task) {
+  using conditions::TaskReason;
+  const TaskReason reason = conditions::ReasonOfMessage(task.status.message);
+  if (reason != TaskReason::kStarted) return reason == TaskReason::kIdlePorts;
+  const auto node = store.Get<pb::Node>(task.node_id);
+  return node && model::Of(task).Value(option::kCheckPorts) &&
+         !conditions::ValueOf(node->description(), conditions::NodeFact::kFeatures).empty();
+}
+
 }  // namespace
 
 void NoteAwaitedPorts(const Reader& store, Task* next) {
@@ -22,6 +34,7 @@ void NoteAwaitedPorts(const Reader& store, Task* next) {
       conditions::AwaitsPort(old->status.state, old->status.message))
     return;
   const conditions::Ports idle = conditions::IdlePortsOf(old->status.message);
+  const bool is_known = ReportsIdlePorts(store, *old);
   conditions::Ports awaited;
   for (const pb::PortConfig& port : next->endpoint->ports()) {
     const auto was_served = [&](const pb::PortConfig& before) {
@@ -29,7 +42,7 @@ void NoteAwaitedPorts(const Reader& store, Task* next) {
              (before.published_port() == port.published_port() ||
               before.target_port() == port.target_port());
     };
-    if (IsTcpInMesh(port) && std::ranges::any_of(old->endpoint->ports(), was_served))
+    if (is_known && IsTcpInMesh(port) && std::ranges::any_of(old->endpoint->ports(), was_served))
       awaited.insert(port.target_port());
   }
   for (const auto& [target, of_mesh] : mesh::MeshPortsOf(*next->endpoint)) awaited.insert(target);

@@ -1,4 +1,5 @@
 // The restarts and the update order of services whose files say little about them.
+#include "conditions/node_report.h"
 #include "convert_test.h"
 #include "model/service.h"
 #include "stacks/lifecycle_defaults.h"
@@ -45,7 +46,7 @@ TEST_F(ConvertTest, AScheduledJobIsRetriedOnlyIfTheFileAsks) {
 TEST_F(ConvertTest, AServiceWithVisitorsAndWithoutDataStartsFirst) {
   const auto deployed = [this](const std::string& keys) {
     Stack stack = Convert(Web(keys));
-    AddLifecycleDefaults(&stack);
+    AddLifecycleDefaults({}, &stack);
     return stack.services.at(0).second.spec;
   };
   for (const char* keys : {"ports: [80]", "deploy: {labels: {swarm.domain: 'a.test:80'}}",
@@ -64,6 +65,33 @@ TEST_F(ConvertTest, AServiceWithVisitorsAndWithoutDataStartsFirst) {
                            "ports: [80], deploy: {update_config: {order: stop-first}}"}) {
     EXPECT_EQ(deployed(keys).update().order(), pb::UpdateConfig::STOP_FIRST) << keys;
   }
+}
+
+TEST_F(ConvertTest, AServiceThatMayWriteTheVolumesOfAnotherStopsFirst) {
+  for (const auto& [loan, order] : {std::pair("data", pb::UpdateConfig::STOP_FIRST),
+                                    std::pair("'data:ro'", pb::UpdateConfig::START_FIRST)}) {
+    Stack stack = Convert(
+        Web(std::string("ports: [80], volumes_from: [") + loan + "]", "  data: {image: y}\n"));
+    AddLifecycleDefaults({}, &stack);
+    for (const auto& [key, service] : stack.services) {
+      EXPECT_EQ(service.spec.update().order(), key == "web" ? order : pb::UpdateConfig::STOP_FIRST)
+          << loan;
+    }
+  }
+}
+
+TEST_F(ConvertTest, NoServiceStartsFirstByDefaultWhileANodeIgnoresTheVolumesOfImages) {
+  pb::ListNodesResponse nodes;
+  pb::Node& node = *nodes.add_nodes();
+  const auto order_with = [&](conditions::NodeFact fact, std::string_view value) {
+    conditions::Set(fact, value, node.mutable_description());
+    Stack stack = Convert(Web("ports: [80]"));
+    AddLifecycleDefaults(nodes, &stack);
+    return stack.services.at(0).second.spec.update().order();
+  };
+  EXPECT_EQ(order_with(conditions::NodeFact::kRelease, "0.5.0"), pb::UpdateConfig::STOP_FIRST);
+  EXPECT_EQ(order_with(conditions::NodeFact::kFeatures, model::KnownFeatures()),
+            pb::UpdateConfig::START_FIRST);
 }
 
 }  // namespace
