@@ -11,6 +11,7 @@
 #include "conditions/task_status.h"
 #include "swarm/task.h"
 #include "task_runner.h"
+#include "volumes/step_volumes.h"
 
 namespace swarm::agent {
 namespace {
@@ -27,9 +28,22 @@ bool IsMountedBy(const NodeVolume& volume, const pb::Task& task) {
   return !mount || (mount->Is(model::Mount::Kind::kAnonymous) && mount->IsPlainVolume());
 }
 
+// The first `pre_start` job has filled the volumes of such a task from its image. Doing so again
+// would reset the owner of an empty volume. A deployment writes `nocopy` into jobs itself.
+bool FollowsSteps(const pb::Task& task) {
+  const model::Workload service = model::Of(task);
+  return service.Has(option::kPreStart) && !service.IsJob() && !service.IsExclusive() &&
+         std::ranges::any_of(service.Mounts(), volumes::IsFilledBeforeSteps);
+}
+
 }  // namespace
 
-LentVolumes::LentVolumes(Parts parts, const pb::Task& task) : parts_(std::move(parts)) {
+bool LentVolumes::IsNeededBy(const pb::Task& task) {
+  return model::Borrows(model::Of(task)) || FollowsSteps(task);
+}
+
+LentVolumes::LentVolumes(Parts parts, const pb::Task& task)
+    : parts_(std::move(parts)), follows_steps_(FollowsSteps(task)) {
   *borrower_.mutable_service_annotations() = task.service_annotations();
   *borrower_.mutable_spec()->mutable_container()->mutable_labels() =
       task.spec().container().labels();
@@ -50,9 +64,10 @@ Async<Status> LentVolumes::Search(TaskRunner& task) {
        pause = std::min(2 * pause, kSlowestLenderPoll)) {
     (void)co_await Pause(parts_.scope, pause);
     Status found = co_await Find();
+    if (found.ok() && follows_steps_) found = co_await FindPrepared();
     if (task.is_stopping() || status_.ok()) break;
     status_ = std::move(found);
-    parts_.resume(!mounts_.empty());
+    parts_.resume(!mounts_.empty() || !prepared_.empty());
   }
   co_return {};
 }
@@ -87,6 +102,23 @@ Async<Status> LentVolumes::Find() {
     }
   }
   mounts_ = std::move(mounts);
+  co_return {};
+}
+
+// A volume that this node lacks has seen no step, so the task fills it.
+Async<Status> LentVolumes::FindPrepared() {
+  VolumeStores own = parts_.stores;
+  std::erase_if(own, [this](const NamedStore& one) { return one.executor != parts_.executor; });
+  if (own.empty()) co_return {};
+  const Future<VolumeLists> listed;
+  ListStores(own, false, parts_.scope.loop(), weak_from_this(), listed.Callback());
+  const VolumeLists lists = co_await listed;
+  for (const auto& list : lists) {
+    if (!list.ok()) co_return list.status().WithContext("looking for the volumes of pre_start");
+    for (const NodeVolume& volume : *list) {
+      if (volume.kind() != NodeVolume::SLOT) prepared_.insert(volume.name());
+    }
+  }
   co_return {};
 }
 
@@ -125,6 +157,10 @@ Result<pb::Mount> LentVolumes::MountOf(const NodeVolume& volume,
 }
 
 void LentVolumes::Apply(pb::Task* task) const {
+  for (pb::Mount& mount : *task->mutable_spec()->mutable_container()->mutable_mounts()) {
+    if (volumes::IsFilledBeforeSteps(model::Mount(mount)) && prepared_.contains(mount.source()))
+      mount.mutable_volume_options()->set_nocopy(true);
+  }
   for (const pb::Mount& mount : mounts_) {
     if (!model::Of(*task).MountAt(mount.target()))
       *task->mutable_spec()->mutable_container()->add_mounts() = mount;

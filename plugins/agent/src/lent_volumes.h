@@ -1,9 +1,11 @@
-// Gives a task the anonymous volumes of the services in its `volumes_from` (model/lenders.h).
+// Gives a task the anonymous volumes of the services in its `volumes_from` (model/lenders.h), and
+// keeps its image from resetting the volumes that its `pre_start` steps have prepared.
 // Threading: [loop].
 #pragma once
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +30,7 @@ class LentVolumes final : public TaskStep, public std::enable_shared_from_this<L
     // The task should call Check again. `changed` says whether Apply now modifies the task.
     Function<void(bool changed)> resume;
   };
+  static bool IsNeededBy(const pb::Task& task);
   LentVolumes(Parts parts, const pb::Task& task);
 
   void OnBegin(TaskRunner& task) override;
@@ -40,6 +43,7 @@ class LentVolumes final : public TaskStep, public std::enable_shared_from_this<L
  private:
   Async<Status> Search(TaskRunner& task);
   Async<Status> Find();
+  Async<Status> FindPrepared();
   // Returns a task of the lender's lowest slot, or nothing if no such task has had a container.
   std::optional<pb::Task> TaskOf(const model::Lender& lender);
   Result<pb::Mount> MountOf(const NodeVolume& volume, const model::Lender& lender) const;
@@ -48,6 +52,8 @@ class LentVolumes final : public TaskStep, public std::enable_shared_from_this<L
   pb::Task borrower_;  // only its labels
   Status status_{Code::kUnavailable, ""};
   std::vector<pb::Mount> mounts_;  // those that win come first
+  const bool follows_steps_;
+  std::set<std::string> prepared_;  // the names of the volumes that must not be filled again
   AsyncSlot search_{parts_.scope};
 };
 

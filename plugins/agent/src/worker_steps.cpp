@@ -119,7 +119,7 @@ std::shared_ptr<SharedNamespaces> Worker::MakeSharedNamespaces() {
 }
 
 std::shared_ptr<LentVolumes> Worker::MakeLentVolumes(const Entry& entry, const pb::Task& task) {
-  if (!model::Borrows(model::Of(task))) return nullptr;
+  if (!LentVolumes::IsNeededBy(task)) return nullptr;
   return std::make_shared<LentVolumes>(
       LentVolumes::Parts{scope_, VolumeStoresOf(parts_.executors), entry.executor,
                          std::bind_front(&Worker::LenderTasksOf, this),

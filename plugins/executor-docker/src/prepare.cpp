@@ -13,6 +13,7 @@
 #include "names.h"
 #include "registry/reference.h"
 #include "swarm/times.h"
+#include "volumes/step_volumes.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -20,16 +21,20 @@ namespace {
 // An engine with much to do makes a container slowly.
 constexpr int kSlowCalls = 5;
 
-// The engine would give these volumes random names, and delete them with the container.
-void NameSlotVolumes(const nlohmann::json& image_config, const std::vector<BoundFile>& files,
-                     pb::Task* task) {
-  if (!conditions::HasSlotVolumes(*task)) return;
+std::vector<std::string> ImageVolumePaths(const nlohmann::json& image_config,
+                                          const std::vector<BoundFile>& files) {
   std::vector<std::string> paths;
   for (const auto& volume : At(image_config, "Volumes").items()) {
     const bool of_windows = volume.key().find(':') == 1;
     const bool has_file = std::ranges::count(files, volume.key(), &BoundFile::target) > 0;
     if (!of_windows && !has_file) paths.push_back(volume.key());
   }
+  return paths;
+}
+
+// The engine would give these volumes random names, and delete them with the container.
+void NameSlotVolumes(const std::vector<std::string>& paths, pb::Task* task) {
+  if (!conditions::HasSlotVolumes(*task)) return;
   pb::ContainerSpec* const spec = task->mutable_spec()->mutable_container();
   volumes::AddImageVolumes(paths, spec);
   for (pb::Mount& mount : *spec->mutable_mounts()) mount = volumes::WithSlotSource(*task, mount);
@@ -269,7 +274,7 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
   if (context.status().code() == Code::kUnavailable) co_return StepResult::Retry(context.status());
   if (!context.ok()) co_return StepResult::Failed(context.status());
   pb::Task task = *handle.task;
-  if (Connects(task) || conditions::HasSlotVolumes(task)) {
+  if (Connects(task) || conditions::HasSlotVolumes(task) || volumes::PrecedesFirstReplica(task)) {
     engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
     const engine::Reply found = co_await link_->Ask(std::move(ask));
     if (!found.ok()) co_return NotCreated(found, pulled, *handle.task);
@@ -277,7 +282,10 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
     if (!described.ok()) co_return StepResult::Failed(described.status());
     const nlohmann::json& config = At(*described, "Config");
     if (context->api >= engine::ApiVersion{1, 44}) AddEarlyChecks(At(config, "Healthcheck"), &task);
-    NameSlotVolumes(config, context->files, &task);
+    const std::vector<std::string> paths = ImageVolumePaths(config, context->files);
+    const Status kept = volumes::CheckStepKeepsItsWrites(task, paths);
+    if (!kept.ok()) co_return StepResult::Failed(kept);
+    NameSlotVolumes(paths, &task);
     if (Connects(task)) {
       context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")),
                        Texts(At(config, "Cmd")), EngineNetworksOf(*handle.task)};

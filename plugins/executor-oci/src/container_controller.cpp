@@ -10,6 +10,7 @@
 #include "supervisor/log_driver.h"
 #include "supervisor/network_files.h"
 #include "supervisor/task_network.h"
+#include "volumes/step_volumes.h"
 
 namespace swarm::executor_oci {
 namespace {
@@ -121,6 +122,7 @@ void ContainerController::WithPlan(Function<void()> then) {
 }
 
 Status ContainerController::Plan() {
+  SWARM_RETURN_IF_ERROR(volumes::CheckStepKeepsItsWrites(task_, image_->config.volumes));
   const pb::Task task = WithSharedHostname(WithImageDefaults(task_, image_->config), core().rules(),
                                            /*launched=*/false);
   SWARM_ASSIGN_OR_RETURN(supervisor::TaskSetup setup, SetUpContainer(task, core().rules()));

@@ -1,6 +1,10 @@
 // The key `pre_start` of a service, which lists commands ("steps") that run before the service
 // starts. Each step becomes a job. As under Compose, a step is a whole container, and has every
 // attribute of its service that it does not set itself.
+//
+// Compose creates the service's container before the steps, which fills its empty volumes from the
+// image. Here the first job does that, and nothing after it: filling also resets the owner of an
+// empty volume, and would undo a step's `chown`.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -8,10 +12,12 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "compose/merge.h"
 #include "convert/conversion.h"
 #include "model/lenders.h"
+#include "volumes/step_volumes.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -107,6 +113,79 @@ Status CheckNoSecondWriter(const ServiceDraft& service, const ServiceDraft& step
       "move the steps into the service's command");
 }
 
+// No step writes to exclusive data, and other executors have no image to fill a volume from.
+bool IsFilledByFirstJob(const model::Service& service) {
+  const std::string_view executor = service.Value(option::kExecutor);
+  return !service.IsExclusive() && (executor.empty() || executor == "oci" || executor == "docker");
+}
+
+// Sets `nocopy` on the job's mounts that are among `filled`.
+void KeepFilledVolumes(const std::vector<model::Mount>& filled, ServiceDraft& job) {
+  for (pb::Mount& mount : *job.container().mutable_mounts()) {
+    const auto is_same = [own = model::Mount(mount)](const model::Mount& one) {
+      return one.source() == own.source() && one.target() == own.target();
+    };
+    if (std::ranges::any_of(filled, is_same)) mount.mutable_volume_options()->set_nocopy(true);
+  }
+}
+
+// Returns whether the step has the service's image, and mounts these volumes as the service does.
+bool StepCanFill(const Fields& step, const std::vector<model::Mount>& mounts) {
+  const auto hides = [&mounts](const config::Node& own) {
+    return std::ranges::contains(mounts, model::CleanPath(Fields(own)["target"].text()),
+                                 &model::Mount::target);
+  };
+  return !step["image"] && std::ranges::none_of(step["volumes"].items(), hides);
+}
+
+// A node refuses the image's VOLUMEs that the filling job does not mount (volumes/step_volumes.h).
+// It must accept those at which every step has a mount of its own.
+config::Node MountsOfEveryStep(const ServiceDraft& service) {
+  const Fields steps = service.fields["pre_start"];
+  config::Node mounts = compose::EmptyNode(compose::Kind::kList, steps.items().front().place);
+  const auto target_of = [](const config::Node& mount) {
+    return model::CleanPath(Fields(mount)["target"].text());
+  };
+  for (const config::Node& mount : Fields(steps.items().front())["volumes"].items()) {
+    const std::string target = target_of(mount);
+    const auto has_it = [&](const config::Node& step) {
+      return std::ranges::contains(Fields(step)["volumes"].items(), target, target_of);
+    };
+    const auto hidden = model::Of(service.out.spec).MountAt(target);
+    if ((hidden && !hidden->Is(model::Mount::Kind::kAnonymous)) ||
+        !std::ranges::all_of(steps.items(), has_it))
+      continue;
+    // The job must not fill a volume that is meant for a step's image.
+    if (Fields(mount)["type"].text() != "volume") {
+      mounts.items.push_back(mount);
+      continue;
+    }
+    config::Node& own =
+        mounts.items.emplace_back(compose::EmptyNode(compose::Kind::kMap, mount.place));
+    compose::SetDefault(&own, "type", compose::TextNode("tmpfs", mount.place));
+    compose::SetDefault(&own, "target", compose::TextNode(target, mount.place));
+  }
+  return mounts;
+}
+
+// Returns a step that only mounts the volumes. An image may have no shell, so the step runs the one
+// program that every executor of containers can add: that of `init`.
+config::Node FillingStep(const ServiceDraft& service) {
+  config::Node mounts = MountsOfEveryStep(service);
+  config::Node out = compose::EmptyNode(compose::Kind::kMap, mounts.place);
+  compose::SetDefault(&out, "init", compose::PlainNode("true", out.place));
+  for (const auto& [key, word] :
+       {std::pair("entrypoint", "/sbin/docker-init"), std::pair("command", "--version")}) {
+    config::Node words = compose::EmptyNode(compose::Kind::kList, out.place);
+    words.items.push_back(compose::TextNode(word, out.place));
+    compose::SetDefault(&out, key, std::move(words));
+  }
+  // An engine adds that program only to a container with its own processes.
+  compose::SetDefault(&out, "pid", compose::TextNode("", out.place));
+  compose::SetDefault(&out, "volumes", std::move(mounts));
+  return out;
+}
+
 Result<ServiceDraft> ConvertStep(Conversion& all, ServiceDraft& service, const config::Node& item,
                                  std::size_t number) {
   const Fields own(item);
@@ -121,7 +200,7 @@ Result<ServiceDraft> ConvertStep(Conversion& all, ServiceDraft& service, const c
                     Fields(all.steps.emplace_back(Resolve(service, item, &lent)))};
   step.out.place = own.place();
   step.out.pre_start_of = service.key;
-  step.out.lent_paths = std::move(lent);
+  if (number > 0) step.out.lent_paths = std::move(lent);
   SWARM_RETURN_IF_ERROR(ConvertService(all, step));
   MakeJob(all, step);
   InheritOptions(service.out, step);
@@ -129,7 +208,7 @@ Result<ServiceDraft> ConvertStep(Conversion& all, ServiceDraft& service, const c
     auto& aliases = *use.mutable_aliases();
     aliases.erase(std::remove(aliases.begin(), aliases.end(), step.key), aliases.end());
   }
-  if (LendsToSteps(service)) {
+  if (number > 0 && LendsToSteps(service)) {
     const model::Lender lender{.service = service.out.spec.annotations().name(),
                                .fills = !own["image"]};
     option::kStepOf.Set(step.container().mutable_labels(), model::FormatLenders({lender}));
@@ -147,9 +226,18 @@ Status AddSteps(Conversion& all, ServiceDraft& service, Drafts& drafts) {
   for (auto& [key, need] : needs) {
     if (need.condition == Condition::kStarted) need = {need.place, Condition::kHealthy, false};
   }
-  std::size_t number = 0;
-  for (const config::Node& item : service.fields["pre_start"].items()) {
-    SWARM_ASSIGN_OR_RETURN(ServiceDraft step, ConvertStep(all, service, item, ++number));
+  const bool fills = IsFilledByFirstJob(model::Of(service.out.spec));
+  std::vector<model::Mount> filled = model::Of(service.out.spec).Mounts();
+  std::erase_if(filled, [fills](const model::Mount& mount) {
+    return !fills || !volumes::IsFilledBeforeSteps(mount);
+  });
+  const auto items = service.fields["pre_start"].items();
+  const std::size_t first = fills && !StepCanFill(Fields(items.front()), filled) ? 0 : 1;
+  for (std::size_t number = first; number <= items.size(); ++number) {
+    const config::Node& item =
+        number == 0 ? all.steps.emplace_back(FillingStep(service)) : items[number - 1];
+    SWARM_ASSIGN_OR_RETURN(ServiceDraft step, ConvertStep(all, service, item, number));
+    if (number > first) KeepFilledVolumes(filled, step);
     // The first step waits for the service's dependencies, and each later step for the step before
     // it.
     step.out.needs = std::exchange(needs, {{step.key, {step.out.place, Condition::kCompleted}}});
@@ -158,6 +246,8 @@ Status AddSteps(Conversion& all, ServiceDraft& service, Drafts& drafts) {
                                 ", and so is a service; rename the service");
   }
   service.out.needs.merge(needs);
+  // Other services may start on a node where no step has run, so their nodes decide this.
+  if (model::Of(service.out.spec).IsJob()) KeepFilledVolumes(filled, service);
   return Status::Ok();
 }
 

@@ -130,7 +130,8 @@ std::set<std::string> ServiceNames(const compose::Project& project) {
   std::set<std::string> out;
   for (const config::Entry& entry : Fields(project.root)["services"].entries()) {
     out.insert(ServiceName(project.name, entry.key));
-    for (std::size_t step = Fields(entry.value)["pre_start"].items().size(); step > 0; --step)
+    const std::size_t steps = Fields(entry.value)["pre_start"].items().size();
+    for (std::size_t step = 0; steps > 0 && step <= steps; ++step)
       out.insert(ServiceName(project.name, KeyOfPreStartStep(entry.key, step)));
   }
   return out;

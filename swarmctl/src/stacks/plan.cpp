@@ -22,6 +22,7 @@
 #include "stacks/network_planner.h"
 #include "stacks/obstacles.h"
 #include "stacks/payload_planner.h"
+#include "volumes/step_volumes.h"
 #include "wait/convergence.h"
 
 namespace swarm::ctl {
@@ -80,6 +81,11 @@ void KeepAutoscaledReplicas(const convert::StackService& service, ServiceStep* s
 // Keyed by that service's key in the Compose file.
 using PreStartRuns = std::map<std::string, std::uint64_t>;
 
+std::string_view RunNumberOf(const pb::Service& service) {
+  const std::string_view value = model::Of(service).Value(option::kPreStart);
+  return value.substr(0, value.find(volumes::kBeforeFirstReplica));
+}
+
 // Returns the stored values of that label. The highest value counts, because a deployment may have
 // failed between a step and its service.
 PreStartRuns StoredPreStartRuns(const convert::Stack& stack, const ClusterState& state) {
@@ -93,7 +99,7 @@ PreStartRuns StoredPreStartRuns(const convert::Stack& stack, const ClusterState&
   for (const pb::Service& service : state.services.services()) {
     const auto owner = owners.find(NameOf(service));
     if (owner == owners.end()) continue;
-    if (const auto run = ParseUint(model::Of(service).Value(option::kPreStart), 10, 63); run.ok())
+    if (const auto run = ParseUint(RunNumberOf(service), 10, 63); run.ok())
       out[owner->second] = std::max(out[owner->second], *run);
   }
   return out;
@@ -199,10 +205,6 @@ class Planner {
       step.key = key;
       step.where = absl::StrCat(service.place, ": services.", key);
       step.spec = service.spec;
-      if (!service.pre_start_of.empty()) {
-        option::kPreStart.Set(step.spec.mutable_task()->mutable_container()->mutable_labels(),
-                              std::to_string(pre_start_runs_[service.pre_start_of]));
-      }
       for (const auto& [needed, need] : service.needs) {
         step.needs.push_back(
             {steps.at(needed), need.condition != convert::Condition::kStarted, need.required});
@@ -216,6 +218,7 @@ class Planner {
                "them");
       }
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
+      LabelPreStartRun(service, &step);
       Link(service.pre_start_of.empty() ? key : service.pre_start_of, &step);
       KeepAutoscaledReplicas(service, &step);
       LabelRenewal(service.renewal, &step);
@@ -223,7 +226,6 @@ class Planner {
       ChooseAction(stack_.name, names_, &step, &plan_);
       RestartWithDependencies(service, steps, plan_, &step);
       CheckVolumesOfStep(service, step);
-      CheckFillingOfVolumes(service, step);
       if (service.renewal && !step.renews_image && KeepsItsTag(step))
         step.description.push_back(rollout::NewContentText(step.spec.task().container().image()));
       WarnOfImage(step);
@@ -235,6 +237,32 @@ class Planner {
     }
     if (!prune_) KeepServicesOfOtherFiles(stack_, &plan_);
     RelabelMovedServices(stack_, &plan_);
+  }
+
+  void LabelPreStartRun(const convert::StackService& service, ServiceStep* step) {
+    if (service.pre_start_of.empty()) return;
+    std::string run = std::to_string(pre_start_runs_[service.pre_start_of]);
+    if (step->stored != nullptr && RunNumberOf(*step->stored) == run) {
+      // Dropping the mark would run the job again.
+      run = model::Of(*step->stored).Value(option::kPreStart);
+    } else if (step->key != service.pre_start_of && PrecedesFirstReplica(service)) {
+      run += volumes::kBeforeFirstReplica;
+    }
+    option::kPreStart.Set(step->spec.mutable_task()->mutable_container()->mutable_labels(), run);
+  }
+
+  bool PrecedesFirstReplica(const convert::StackService& job) const {
+    const auto owner = std::ranges::find(stack_.services, job.pre_start_of,
+                                         [](const auto& one) { return one.first; });
+    if (owner == stack_.services.end()) return false;
+    const pb::ServiceSpec& wanted = owner->second.spec;
+    const auto is_owner = [&wanted](const pb::Service& stored) {
+      return NameOf(stored) == wanted.annotations().name();
+    };
+    // Compose promises a step no anonymous volume of a service with several replicas.
+    return wanted.replicated().replicas() == 1 && !model::Of(wanted).IsDisposable() &&
+           (HaveSameImage(wanted, job.spec) || rollout::HaveSameTag(wanted, job.spec)) &&
+           std::ranges::none_of(state_.services.services(), is_owner);
   }
 
   // A node creates an anonymous volume with its service's first task, which starts after the steps.
@@ -253,42 +281,6 @@ class Planner {
                        " has its anonymous volume at ", path,
                        "; give that volume a name, or give the step its own with `volumes: [", path,
                        "]`"));
-    }
-  }
-
-  // An image fills only an empty volume, so the service's image must be the first to mount it.
-  void CheckFillingOfVolumes(const convert::StackService& service, const ServiceStep& step) {
-    if (service.pre_start_of.empty()) return;
-    const auto owner = std::ranges::find(stack_.services, service.pre_start_of,
-                                         [](const auto& one) { return one.first; });
-    // The Compose container that the service replaces has filled its volumes.
-    if (owner == stack_.services.end() || owner->second.has_compose_image) return;
-    const pb::ServiceSpec& wanted = owner->second.spec;
-    if (HaveSameImage(wanted, service.spec) || rollout::HaveSameTag(wanted, service.spec)) return;
-    for (const model::Mount& mount : model::Of(service.spec).Mounts()) {
-      if (!mount.Is(model::Mount::Kind::kVolume) || !mount.writable() ||
-          mount.declaring_stack() == nullptr)
-        continue;
-      const auto fills = [&mount](const pb::ServiceSpec& spec) {
-        return std::ranges::any_of(model::Of(spec).Mounts(), [&mount](const model::Mount& one) {
-          return one.source() == mount.source() && !one.spec().volume_options().nocopy();
-        });
-      };
-      const auto fills_before = [&](const ServiceStep::Need& need) {
-        const convert::StackService& earlier = stack_.services[need.step].second;
-        return earlier.pre_start_of == service.pre_start_of && fills(earlier.spec);
-      };
-      const auto has_filled = [&fills](const pb::Service& stored) { return fills(stored.spec()); };
-      if (!fills(wanted) || std::ranges::any_of(step.needs, fills_before) ||
-          std::ranges::any_of(state_.services.services(), has_filled))
-        continue;
-      return Refuse(
-          step.where,
-          absl::StrCat("the step has another image than service ", service.pre_start_of,
-                       ", and could write to the new volume ", mount.source(),
-                       " before the service's image has filled it. If the volume needs no files "
-                       "from that image, add :nocopy to the service's mount. Otherwise put the "
-                       "step `{entrypoint: 'true'}` before this one"));
     }
   }
 

@@ -322,5 +322,18 @@ TEST_F(StackMountsTest, PreStartStepsPrepareTheVolumeAndAFailedStepKeepsTheOldTa
   EXPECT_EQ(InTask("cat /data/log"), "one\ntwo\nmain\none\n");
 }
 
+TEST_F(StackMountsTest, TheImageFillsVolumesBeforeTheStepsAndDoesNotResetTheirOwner) {
+  WriteText(project_ / "compose.yaml", R"(services:
+  app:
+    image: tool:1
+    command: [sleep, '1000']
+    stop_grace_period: 0s
+    volumes: [empty:/tmp, programs:/bin]
+    pre_start: [{image: 'tool:1', command: busybox chown 1000 /tmp}]
+volumes: {empty: {}, programs: {}})");
+  Good(manager().Ctl(Deploy()));
+  EXPECT_EQ(InTask("busybox stat -c %u /tmp"), "1000\n");
+}
+
 }  // namespace
 }  // namespace swarm::test

@@ -103,6 +103,36 @@ TEST_F(ConvertTest, VolumesFromThatCannotWorkIsRefused) {
                 HasSubstr(error));
 }
 
+TEST_F(ConvertTest, OnlyTheFirstJobFillsTheVolumesAndItHasTheImageOfTheService) {
+  const auto convert = [this](const std::string& mount, const std::string& steps) {
+    return Convert(
+        Web("command: serve, pid: host, volumes: ['" + mount + "'], pre_start: [" + steps + "]") +
+        "\nvolumes: {d: {}, m: {driver_opts: {type: tmpfs, device: tmpfs}}}");
+  };
+  const auto jobs = [&convert](const std::string& mount, const std::string& steps) {
+    std::string out;
+    for (const auto& [key, service] : convert(mount, steps).services) {
+      if (key == "web") continue;
+      out += key.back();
+      out += service.spec.task().container().mounts(0).volume_options().nocopy() ? "-" : "+";
+    }
+    return out;
+  };
+  EXPECT_EQ(jobs("d:/d", "{image: j}, {command: a}"), "0+1-2-");
+  EXPECT_EQ(jobs("d:/d", "{command: a}, {image: j}"), "1+2-");
+  EXPECT_EQ(jobs("d:/d", "{volumes: ['m:/d']}, {image: j}"), "0+1+2-");
+  EXPECT_EQ(jobs("d:/d:nocopy", "{image: j}"), "0-1-");
+  EXPECT_EQ(jobs("m:/d", "{image: j}"), "0+1+");
+  const Stack stack = convert("d:/d", "{image: j}");
+  const pb::ContainerSpec& filler =
+      ServiceWithKey(stack, "web-pre-start-0").spec.task().container();
+  EXPECT_EQ(filler.image(), ServiceWithKey(stack, "web").spec.task().container().image());
+  EXPECT_TRUE(filler.init().value());
+  EXPECT_THAT(filler.command(), ElementsAre("/sbin/docker-init"));
+  EXPECT_THAT(filler.args(), ElementsAre("--version"));
+  EXPECT_TRUE(ServiceWithKey(stack, "web-pre-start-1").needs.contains("web-pre-start-0"));
+}
+
 TEST_F(ConvertTest, AStepMergesItsKeysIntoThoseOfItsService) {
   files_["/stack/step.env"] = "A=file\nB=file\n";
   const Stack stack = Convert(Web(

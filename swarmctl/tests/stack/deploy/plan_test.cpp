@@ -257,17 +257,24 @@ TEST_F(PlanTest, AStepCannotUseAVolumeOfTheImageThatDoesNotExistYet) {
   EXPECT_THAT(errors("pre_start: [{command: a}]"), IsEmpty());
 }
 
-TEST_F(PlanTest, AStepWithAnotherImageIsNotTheFirstToWriteToAVolume) {
-  const auto errors = [this](const std::string& mount, const std::string& steps) {
-    const std::string keys = "volumes: ['" + mount + "'], pre_start: [" + steps + "]";
-    return PlanFor(Web(keys) + "volumes: {d: {}}").errors;
+TEST_F(PlanTest, AStepWithAnotherImageMayPrepareANewVolume) {
+  const std::string file = Web("volumes: ['d:/d'], pre_start: [{image: j}]") + "volumes: {d: {}}";
+  EXPECT_THAT(PlanFor(file).errors, IsEmpty());
+  Store(file);
+  EXPECT_EQ(std::ranges::count(PlanFor(file).services, Action::kNone, &ServiceStep::action), 3);
+}
+
+TEST_F(PlanTest, NodesCheckTheVolumesOfAnImageOnlyBeforeItsFirstReplica) {
+  const auto marked = [this](const std::string& keys) {
+    const Plan plan = PlanFor(Web(keys + "pre_start: [{image: j}, {command: a}]"));
+    return std::ranges::count_if(plan.services, [](const ServiceStep& step) {
+      return model::Of(step.spec).Value(option::kPreStart).ends_with(":new");
+    });
   };
-  EXPECT_THAT(errors("d:/d", "{image: j}"), ElementsAre(HasSubstr("new volume s_d")));
-  EXPECT_THAT(errors("d:/d", "{entrypoint: 'true'}, {image: j}, {image: k}"), IsEmpty());
-  EXPECT_THAT(errors("d:/d:nocopy", "{image: j}"), IsEmpty());
-  EXPECT_THAT(errors("d:/d:ro", "{image: j}"), IsEmpty());
-  Store(Web("volumes: ['d:/d']") + "volumes: {d: {}}");
-  EXPECT_THAT(errors("d:/d", "{image: j}"), IsEmpty());
+  EXPECT_EQ(marked(""), 2);
+  EXPECT_EQ(marked("scale: 2, "), 0);
+  Store(Web(""));
+  EXPECT_EQ(marked(""), 0);
 }
 
 TEST_F(PlanTest, AChangedHookIsNamedWithoutItsContent) {
