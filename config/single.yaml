@@ -358,7 +358,7 @@ plugins:
       # tls_name: ""
       # # Name of the node. Empty: the engine's hostname.
       # hostname: ""
-      # # When to pull images. always: whenever a tag is resolved, but use the engine's image if the
+      # # When to pull images. always: whenever a service pulls, but use the engine's image if the
       # # registry fails. missing: only if the engine has no such image. One of: always, missing,
       # # never.
       # pull: always
@@ -385,7 +385,7 @@ plugins:
       # # swarmd.
       # gate: ""
       # # Privileges that Docker Swarm lacks and that tasks on this node may request by label:
-      # # privileged, device:/dev/ttyUSB*, gpus. Empty: nothing.
+      # # privileged, device:/dev/ttyUSB*, host-namespace:pid, gpus. Empty: nothing.
       # allow: []
       # # Also copy secrets into containers if payload_dir cannot be used. They are then stored on
       # # the engine's disk.
@@ -430,14 +430,18 @@ plugins:
       # # The OCI runtime: a path, or the name of a program in the usual folders, such as crun or
       # # runc.
       # runtime: crun
+      # # The runtimes that a service may name, if they are installed: PROGRAM or NAME=PROGRAM.
+      # runtimes: [crun, runc, runsc, nvidia=nvidia-container-runtime]
+      # # Folders with the files that describe CDI devices and GPUs.
+      # cdi_dirs: [/etc/cdi, /var/run/cdi]
       # # Folder on a tmpfs in which the runtime keeps its state.
       # runtime_dir: /run/swarmd
       # # Static program that is the first process of containers whose service asks for init.
       # init: catatonit
       # # Seccomp profile, in Docker's format, of containers whose service names none.
       # seccomp_profile: /usr/share/containers/seccomp.json
-      # # Privileges that Docker Swarm lacks and that tasks may request: privileged, device, or
-      # # device:PATTERN.
+      # # Privileges that Docker Swarm lacks and that tasks may request: privileged, device:PATTERN,
+      # # host-namespace:TYPE or gpus.
       # allow: []
       # # Name that this executor reports for the node. Empty: the node's own name.
       # hostname: ""
@@ -791,9 +795,9 @@ plugins:
       difference: 2
     # Keeps the images of a node and shares them within the cluster.
     - use: images
-      # When to resolve a tag at its registry. always: each time that a service needs it, but use
-      # the cluster's image if the registry fails. missing: only if this node has no such image.
-      # never: use only images of this node and of other nodes. One of: always, missing, never.
+      # When to resolve a tag at its registry. always: whenever a service pulls, but use the
+      # cluster's image if the registry fails. missing: only if this node has no such image. never:
+      # use only images of this node and of other nodes. One of: always, missing, never.
       pull: always
       # For each registry, the mirrors to try first, separated by commas: {docker.io:
       # "mirror.example.com:5000"}.
