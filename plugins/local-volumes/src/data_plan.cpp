@@ -66,13 +66,17 @@ class DataPlanner {
   }
 
  private:
-  void Add(const pb::Service& service, VolumeNotice::Kind kind, const std::string& text) {
+  // Only a warning about the anonymous volumes of an earlier service of this name has that
+  // service's ID, so that a client which knows better can recognise it.
+  void Add(const pb::Service& service, VolumeNotice::Kind kind, const std::string& text,
+           const std::string& earlier_id = "") {
     // The answer has a size limit. Refusals are added first, so they are not cut off.
     constexpr int kMaxLines = 2000;
     if (text.empty() || plan_.notices_size() > kMaxLines ||
         !added_texts_.emplace(ServiceName(service), text).second)
       return;
     VolumeNotice& notice = *plan_.add_notices();
+    notice.set_service_id(earlier_id);
     notice.set_service(ServiceName(service));
     notice.set_stack(request_.stack());
     notice.set_kind(kind);
@@ -185,7 +189,8 @@ class DataPlanner {
       const auto& slots = FindClaim(copy, ServiceName(*service))->slots();
       const MountedCopy former{copy, copy.volume().slot().target(), slots.empty() ? 0 : slots[0]};
       if (copy.volume().has_slot()) {
-        Add(*service, VolumeNotice::CHANGED_MOUNT, ChangeWarning(store_, former, service));
+        Add(*service, VolumeNotice::CHANGED_MOUNT, ChangeWarning(store_, former, service),
+            copy.volume().slot().service_id());
       } else if (!WouldUse(store_, ExampleTask(service, former.slot), copy)) {
         Add(*service, VolumeNotice::CHANGED_MOUNT,
             "it had files in " + Describe(copy) + ", which it no longer mounts");

@@ -36,6 +36,7 @@
 #include "stacks/rollback.h"
 #include "stacks/takeover.h"
 #include "stacks/validate.h"
+#include "storage/local_volumes.h"
 #include "swarmd/v1/grants.calls.h"
 #include "swarmkit/v1/control.calls.h"
 #include "wait/failure_cause.h"
@@ -254,7 +255,11 @@ class Deployment {
     plan_.errors = takeover_.errors;
     if (!plan_.errors.empty()) return CheckPlan(run_, stack_.name, &plan_);
     if (!plan_.unchecked.empty()) run_.Warn(plan_.unchecked);
-    DropWarningsOfTakenVolumes(takeover_, &plan_.data);
+    if (!takeover_.volumes.empty()) {
+      // Without the list, the leader's warnings stay.
+      if (const auto listed = ListLocalVolumes(run_.client, {}); listed.ok())
+        DropWarningsOfTakenVolumes(takeover_, *listed, &plan_.data);
+    }
     PrintNotices(run_, plan_);
     for (const std::string& choice : mounts_.choices) run_.out += Escaped(choice) + "\n";
     return Status::Ok();

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "registry/pinning.h"
 #include "stacks/cluster_state.h"
 #include "stacks/mount_facts.h"
+#include "storage/local_volumes.h"
 
 namespace swarm::ctl {
 namespace {
@@ -171,6 +173,21 @@ class TakeoverPlanner {
   Takeover out_;
 };
 
+// Returns the service's anonymous volumes that may have files, by their targets.
+std::map<std::string, std::vector<const LocalVolume*>> FilledSlotVolumes(
+    const ListLocalVolumesResponse& listed, const std::string& service_id) {
+  std::map<std::string, std::vector<const LocalVolume*>> out;
+  for (const LocalVolume& copy : listed.volumes()) {
+    const NodeVolume& volume = copy.volume();
+    const bool is_empty =
+        copy.state() == LocalVolume::MISSING ||
+        (volume.probe().state() == swarmd::v1::FolderProbe::FOLDER && !volume.probe().has_files());
+    if (volume.slot().service_id() == service_id && !is_empty)
+      out[volume.slot().target()].push_back(&copy);
+  }
+  return out;
+}
+
 }  // namespace
 
 bool HasComposeContainers(const swarmd::v1::StackImageFacts& facts) {
@@ -196,14 +213,35 @@ Takeover PlanTakeover(const swarmd::v1::StackImageFacts& facts, const pb::ListNo
 }
 
 void DropWarningsOfTakenVolumes(const Takeover& takeover,
+                                const swarmd::v1::ListLocalVolumesResponse& listed,
                                 std::vector<swarmd::v1::VolumeNotice>* notices) {
-  for (const auto& [place, count] : takeover.volumes) {
-    const auto is_about_it = [&place](const swarmd::v1::VolumeNotice& notice) {
-      return notice.service() == place.first && notice.text().starts_with(place.second + " ") &&
-             notice.text().contains(" starts empty: ");
+  using swarmd::v1::VolumeNotice;
+  std::map<std::string, VolumeNotice> by_removed_service;
+  for (const VolumeNotice& notice : *notices) {
+    if (notice.kind() == VolumeNotice::CHANGED_MOUNT && !notice.service_id().empty())
+      by_removed_service.try_emplace(notice.service_id(), notice);
+  }
+  for (auto& [id, warning] : by_removed_service) {
+    auto left = FilledSlotVolumes(listed, id);
+    const auto is_taken = [&takeover, &service = warning.service()](const auto& at_target) {
+      const auto taken = takeover.volumes.find({service, at_target.first});
+      // With more volumes than Compose had, some replica does leave its files behind.
+      return taken != takeover.volumes.end() && std::ssize(at_target.second) <= taken->second;
     };
-    // With more warnings than volumes, some replica does leave its files behind.
-    if (std::ranges::count_if(*notices, is_about_it) <= count) std::erase_if(*notices, is_about_it);
+    if (std::erase_if(left, is_taken) == 0) continue;
+    // A notice does not name its volume, so the remaining warnings are written anew.
+    std::erase_if(*notices, [&removed = id](const VolumeNotice& notice) {
+      return notice.kind() == VolumeNotice::CHANGED_MOUNT && notice.service_id() == removed;
+    });
+    for (const auto& [target, copies] : left) {
+      for (const LocalVolume* copy : copies) {
+        warning.set_text(
+            fmt::format("it does not get the files of {} in volume {} on node {}, which is "
+                        "retained for seven days: see `swarmctl volume copy --help`",
+                        target, copy->volume().name(), HostOfCopy(*copy)));
+        notices->push_back(warning);
+      }
+    }
   }
 }
 

@@ -29,9 +29,11 @@ bool HasComposeContainers(const swarmd::v1::StackImageFacts& facts);
 Takeover PlanTakeover(const swarmd::v1::StackImageFacts& facts, const pb::ListNodesResponse& nodes,
                       const pb::ListServicesResponse& stored, convert::Stack* stack);
 
-// The leader warns that a new service does not get the anonymous volumes of a removed one. It does
-// not know that the node hands those of Compose over again, so this drops its warnings about them.
+// The leader warns that a new service does not get the anonymous volumes of a removed one, whose ID
+// is in the notice. It does not know that the node hands those of Compose over again, so this
+// leaves only warnings about the other volumes. `listed` has the cluster's volumes.
 void DropWarningsOfTakenVolumes(const Takeover& takeover,
+                                const swarmd::v1::ListLocalVolumesResponse& listed,
                                 std::vector<swarmd::v1::VolumeNotice>* notices);
 
 }  // namespace swarm::ctl

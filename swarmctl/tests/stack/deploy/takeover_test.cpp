@@ -93,11 +93,16 @@ TEST_F(TakeoverTest, AVolumeThatIsTakenOverAgainDoesNotStartEmpty) {
   AddContainer("n2");
   const auto left_of = [this](const std::vector<std::string>& targets) {
     std::vector<swarmd::v1::VolumeNotice> notices;
+    swarmd::v1::ListLocalVolumesResponse listed;
     for (const std::string& target : targets) {
       notices.emplace_back().set_service("s_db");
-      notices.back().set_text(target + " starts empty: its files stay in volume v on node n2");
+      notices.back().set_kind(swarmd::v1::VolumeNotice::CHANGED_MOUNT);
+      notices.back().set_service_id("removed");
+      auto& slot = *listed.add_volumes()->mutable_volume()->mutable_slot();
+      slot.set_service_id("removed");
+      slot.set_target(target);
     }
-    DropWarningsOfTakenVolumes(Plan(), &notices);
+    DropWarningsOfTakenVolumes(Plan(), listed, &notices);
     return notices.size();
   };
   EXPECT_EQ(left_of({"/data"}), 0U);
