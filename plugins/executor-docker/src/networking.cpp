@@ -24,6 +24,10 @@ pb::IPAMOptions IpamOf(const pb::Network& network) {
   const pb::IPAMOptions& wanted = network.spec().ipam();
   pb::IPAMOptions out = network.ipam();
   if (out.configs().empty()) *out.mutable_configs() = wanted.configs();
+  // The managers choose an overlay's addresses, and its reserved ones include those of tasks.
+  if (DriverOf(network).name() == kOverlay) {
+    for (pb::IPAMConfig& config : *out.mutable_configs()) config.clear_reserved();
+  }
   if (out.driver().name().empty()) out.mutable_driver()->set_name(wanted.driver().name());
   if (out.driver().options().empty()) {
     *out.mutable_driver()->mutable_options() = wanted.driver().options();
@@ -42,6 +46,8 @@ json Ipam(const pb::IPAMOptions& ipam) {
     if (!config.subnet().empty()) entry["Subnet"] = config.subnet();
     if (!config.range().empty()) entry["IPRange"] = config.range();
     if (!config.gateway().empty()) entry["Gateway"] = config.gateway();
+    for (const auto& [name, address] : config.reserved())
+      entry["AuxiliaryAddresses"][name] = address;
     out["Config"].push_back(std::move(entry));
   }
   return out;

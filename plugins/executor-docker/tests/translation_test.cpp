@@ -540,6 +540,17 @@ TEST(TranslationTest, SettingsOfANetworkOfOneNodeAreItsSpecifications) {
             json({{"Driver", "default"}, {"Config", {{{"Subnet", "10.60.9.0/24"}}}}}));
 }
 
+TEST(TranslationTest, OnlyALocalNetworkGetsItsAuxiliaryAddresses) {
+  const auto pool_of = [](const std::string& driver) -> json {
+    return NetworksOf(OnNetwork("spec {annotations {name: 'lan'} driver_config {name: '" + driver +
+                                "'} ipam {configs {subnet: '10.9.0.0/24' "
+                                "reserved {key: 'router' value: '10.9.0.2'}}}}"))[0]
+        .create["IPAM"]["Config"][0];
+  };
+  EXPECT_EQ(pool_of("macvlan")["AuxiliaryAddresses"], json({{"router", "10.9.0.2"}}));
+  EXPECT_EQ(pool_of("overlay"), json({{"Subnet", "10.9.0.0/24"}}));
+}
+
 TEST(TranslationTest, ANetworkFromAConfigurationHasNoSettingsOfItsOwn) {
   const auto networks = NetworksOf(OnNetwork(
       "spec {annotations {name: 'lan'} driver_config {name: 'macvlan'} network: 'lan-config'} "
