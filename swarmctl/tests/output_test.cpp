@@ -658,7 +658,7 @@ TEST_F(OutputTest, DeployLeavesOutOnlyADefaultNetworkThatNobodyNeeds) {
   Answer("ListConfigs", pb::ListConfigsResponse());
   Answer("ListNetworks",
          Make<pb::ListNetworksResponse>(
-             R"(networks { id: "id" spec { annotations { name: "s_default" } } })"));
+             R"(networks { id: "id" spec { annotations { name: "s_default" } internal: true } })"));
   manager_->answers["CreateService"] = [](const Payload& request) {
     pb::CreateServiceResponse response;
     *response.mutable_service()->mutable_spec() = (*request.As<pb::CreateServiceRequest>())->spec();

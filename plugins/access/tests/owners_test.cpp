@@ -455,6 +455,7 @@ TEST_F(OwnersTest, NamesSharedByAGrantsStacksAreOwnedOnlyByThatGrant) {
   Grant("narrow", api::Grant::DEPLOYER, {"shop"});
   EXPECT_THAT(Send("narrow", "LoadImages", "name: 'shop-web:2'"), HasSubstr("not belong"));
   EXPECT_THAT(Send("narrow", "ExportLocalVolume", "name: 'shop_cache'"), HasSubstr("none of"));
+  EXPECT_THAT(Send("narrow", "InspectCopiedVolume", "name: 'shop_cache'"), HasSubstr("none of"));
   EXPECT_EQ(ImageOwners(*store_.Read()).owners.at("shop-web").stack, "shop2");
   Revoke("narrow");
   Upkeep(std::chrono::minutes(1));
@@ -463,6 +464,7 @@ TEST_F(OwnersTest, NamesSharedByAGrantsStacksAreOwnedOnlyByThatGrant) {
                           "volume shop_data: shop", "volume shop_lent: "));
   EXPECT_EQ(Send("ci", "LoadImages", "name: 'shop-web'"), "allowed");
   EXPECT_EQ(Send("ci", "ExportLocalVolume", "name: 'shop_cache'"), "allowed");
+  EXPECT_EQ(Send("ci", "InspectCopiedVolume", "name: 'shop_cache'"), "allowed");
 }
 
 TEST_F(OwnersTest, AnAdministratorsRecordDoesNotExpire) {

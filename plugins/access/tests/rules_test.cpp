@@ -46,8 +46,8 @@ bool IsForDeployers(const rpc::Method& method) {
   if (IsForNodes(method)) return false;
   for (const char* kind :
        {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages", "LocalVolume",
-        "Release", "DataPlan", "RestoreLocalVolumes", "RunBackup", "VerifyBackup",
-        "RestoreFromBackup", "ExportBackup", "CancelBackupJobs"}) {
+        "Release", "DataPlan", "InspectCopiedVolume", "RestoreLocalVolumes", "RunBackup",
+        "VerifyBackup", "RestoreFromBackup", "ExportBackup", "CancelBackupJobs"}) {
     if (method.short_name.ends_with(kind)) return true;
   }
   return false;

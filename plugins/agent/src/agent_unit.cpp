@@ -61,7 +61,7 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
           ? std::make_unique<OutputArchive>(context, parameters.state_dir + "/output", loop_)
           : nullptr,
       own_machine_ ? std::make_shared<ManagerSearch>(context, parameters, *gateway) : nullptr,
- own_machine_ && geteuid() == 0 ? context.Find<images::Images>() : nullptr});
+      own_machine_ && geteuid() == 0 ? context.Find<images::Images>() : nullptr});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

@@ -97,7 +97,8 @@ void Core::Start(Function<void(Status)> done) {
                     parts_.observer,
                     ReadProc(parts_.runtime.files(), "sys/kernel/random/boot_id"),
                     parts_.own_tasks,
-                    parts_.archive.get(), parts_.images});
+                    parts_.archive.get(),
+                    parts_.images});
   volume_calls_ = std::make_unique<VolumeCalls>(
       parts_.weak_loop.lock(), parts_.log, VolumeStoresOf(p.executors), volume_users, *worker_);
   const LogSubscriptions::Parts log_parts{parts_.loop,    parts_.weak_loop, parts_.log,
@@ -228,7 +229,9 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
     using conditions::NodeFact;
     conditions::Set(NodeFact::kExecutors, NamesOf(p.executors), description);
     std::vector<std::string> features = base::Split(model::KnownFeatures(), ',');
-    if (parts_.images == nullptr) std::erase(features, option::kCopy.key);
+    std::erase_if(features, [this](const std::string& feature) {
+      return feature == option::kCopy.key && parts_.images == nullptr;
+    });
     conditions::Set(NodeFact::kFeatures, base::Join(features, ","), description);
     conditions::Set(NodeFact::kRelease, kSdkVersion, description);
     if (parts_.plugins != nullptr) {

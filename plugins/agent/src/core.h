@@ -53,7 +53,7 @@ class Core : public std::enable_shared_from_this<Core> {
     const base::NodePlugins* plugins = nullptr;  // null for a guest
     std::unique_ptr<OutputArchive> archive = nullptr;
     std::shared_ptr<ManagerSearch> search = nullptr;  // null for a guest
-    images::Images* images = nullptr;  // null if this agent cannot unpack images
+    images::Images* images = nullptr;                 // null if this agent cannot unpack images
   };
   explicit Core(Parts parts);
 

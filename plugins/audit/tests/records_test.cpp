@@ -245,9 +245,10 @@ TEST(MethodsTest, EveryMethodIsRecordedOrKnownNotToBe) {
       "Managers",     "Raft",        "ResourceAllocator", "SharedLog",  "TaskStreamBroker",
       "UsageReports", "NodeVolumes", "GatewayNodes"};
   // The writes of a release have records of their own.
-  const std::set<std::string> reads = {"ApplyRelease", "WatchRelease",  "BeginRelease",
-                                       "EndRelease",   "Check",         "NodeCertificateStatus",
-                                       "StatPath",     "SubscribeLogs", "Watch"};
+  const std::set<std::string> reads = {
+      "ApplyRelease", "WatchRelease",          "BeginRelease", "EndRelease",
+      "Check",        "NodeCertificateStatus", "StatPath",     "SubscribeLogs",
+      "Watch",        "InspectCopiedVolume"};
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
     const std::string& name = method.short_name;
     EXPECT_TRUE(FindRule(method.name) != nullptr || name.starts_with("Get") ||

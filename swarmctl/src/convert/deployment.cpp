@@ -134,17 +134,17 @@ Status ConvertRestarts(ServiceDraft& service) {
   if (policy) SWARM_RETURN_IF_ERROR(ConvertRestartPolicy(policy, task.mutable_restart()));
 
   const model::Service wanted = model::Of(service.out.spec);
+  const bool has_policy = !restart.text().empty() || policy;
   // As under cron, a failed run waits for its next time.
-  if (wanted.IsScheduledJob() && !task.has_restart())
+  if (wanted.IsScheduledJob() && !has_policy)
     task.mutable_restart()->set_condition(pb::RestartPolicy::NONE);
-  const bool always = task.has_restart() && wanted.restart().when == model::Restart::When::kAlways;
+  const bool always = has_policy && wanted.restart().when == model::Restart::When::kAlways;
   if (always || ShowsSignsOfServer(service) || wanted.Has(option::kMayComplete))
     return Status::Ok();
   // Labels say this instead of the policy `none`, with which the service would also stay stopped
   // after a drain or a reboot.
   option::kMayComplete.Set(service.labels(), "true");
-  if (!task.has_restart() && !wanted.Has(option::kRunOnce))
-    option::kRunOnce.Set(service.labels(), "true");
+  if (!has_policy && !wanted.Has(option::kRunOnce)) option::kRunOnce.Set(service.labels(), "true");
   return Status::Ok();
 }
 

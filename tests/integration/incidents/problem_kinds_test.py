@@ -28,6 +28,7 @@ NOTICES = {
     "plugins/dispatcher/src/clones.cpp": ["the condition `cloned` is the problem"],
     "plugins/dispatcher/src/mass_loss.cpp": ["each of the nodes is a problem"],
     "plugins/dispatcher/src/sessions.cpp": ["the leader has caught up by itself", "node/down"],
+    "plugins/executor-docker/src/compose_containers.cpp": ["the node has begun a new record by itself"],
     "plugins/executor-docker/src/prepare.cpp": [SERVICE, WRITE, WRITE],
     "plugins/gateway/src/site_keeper.cpp": ["domain/order"],
 }

@@ -46,10 +46,11 @@ TEST(ScheduledJobsTest, EachRunIsCompleted) {
     service.mutable_spec()->mutable_replicated_job()->set_total_completions(3);
     service.mutable_job_status();
   });
-  for (std::uint64_t run = 0; run < 4; ++run) {
+  for (std::uint64_t run = 0; run < 5; ++run) {
     world.sim().RunFor(30min);
     EXPECT_EQ(world.Service("backup")->job_status().job_iteration().index(), run);
-    EXPECT_EQ(world.Completed("backup")[run], 3) << "run " << run;
+    // The job does not run when it is created.
+    EXPECT_EQ(world.Completed("backup")[run], run == 0 ? 0 : 3) << "run " << run;
     world.ChangeLeader();
     world.sim().RunFor(30min);
   }
