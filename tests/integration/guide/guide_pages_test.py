@@ -130,7 +130,7 @@ class GuideTest(GatewayRig):
     def release_a_broken_database(self, grant):
         self.variables["ci"]["SWARM_GRANT"] = grant
         Path("typo.yaml").write_text("services: {db: {command: postgres -c max_conections=200}}")
-        self.type("COMPOSE_FILE+=:typo.yaml swarmctl stack deploy shop", "ci")
+        self.type("COMPOSE_FILE+=:typo.yaml swarmctl stack deploy shop --wait=false", "ci")
 
     def test_pages(self):
         self.play("install")
