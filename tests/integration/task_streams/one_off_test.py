@@ -79,8 +79,8 @@ class OneOffTest(NamespaceCluster):
         Path("key").write_text("secret\n")
         for name, number in WORKERS.items():
             self.ctl("node", "update", f"n{number}", "--label-add", f"{name}=1")
-            Path("compose.yaml").write_text(PROJECT % {"name": name, "node": number})
-            self.ctl("stack", "deploy", "shop", "--wait", "--resolve-image", "never")
+            Path(f"{name}.yaml").write_text(PROJECT % {"name": name, "node": number})
+            self.ctl("stack", "deploy", "-c", f"{name}.yaml", "shop", "--wait", "--resolve-image", "never")
         # From now on only their data says where these services belong.
         for name in WORKERS:
             for number in (2, 3):
