@@ -80,7 +80,8 @@ Status ReadCopies(Invocation& run, MountFacts* facts) {
   if (!listed->pins_tags()) return Status::Ok();
   auto& copies = facts->copies.emplace();
   for (const swarmd::v1::Image& image : listed->images()) {
-    if (!image.files_digest().empty() && !image.nodes().empty())
+    // A worker lists a copy again, under its digest. A grant sees only "hidden" in that row.
+    if (image.files_digest().starts_with("sha256:") && !image.nodes().empty())
       copies[image.digest()] = image.files_digest();
   }
   return Status::Ok();
