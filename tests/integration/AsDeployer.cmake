@@ -4,6 +4,7 @@ set(SWARM_NOT_AS_DEPLOYER
   StacksTest.DockerAndSwarmctlDeployTheSameServices
   # The project's folders become folders of the node only through that node's socket.
   StackMountsTest.DataStaysWhereTheFirstDeploymentPutIt
+  StackMountsTest.ALiveMountShowsEditsAndADeploymentFollowsAReplacedFile
   # It creates a service outside of any stack.
   StackMountsTest.RemovingWithVolumesDeletesOnlyTheStacksOwn
   # Its service mounts the volumes of two stacks.

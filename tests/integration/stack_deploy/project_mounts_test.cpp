@@ -90,7 +90,7 @@ TEST_F(StackMountsTest, ADeployersFilesAreCopiedToAnotherNode) {
   InProject("echo two > conf/sub/key && rm conf/run");
   Good(Execute(deploy));
   EXPECT_EQ(InTask("cd /conf && test ! -e run && cat sub/key data/row"), "two\nkept\n");
-  manager().GoodCtl({"image", "prune", "--all"});
+  Good(InFolder({"image", "prune", "--all"}));
   manager().GoodCtl({"stack", "rollback", "s", "--wait"});
   EXPECT_EQ(InTask("cat /conf/sub/key"), "hunter2\n");
   EXPECT_THAT(manager().Ctl({"stack", "rm", "s"}).err, HasSubstr("s_data."));
@@ -112,13 +112,27 @@ TEST_F(StackMountsTest, AWritableCopyGetsOnlyTheChangesThatNoTaskHasMade) {
 
 TEST_F(StackMountsTest, ADeploymentFailsIfATaskChangesAFileAfterTheCheck) {
   InProject("mkdir app && echo 1 > app/code");
-  WriteText(project_ / "compose.yaml", R"(services:
-  app: {image: 'tool:1', command: sleep 1000, stop_grace_period: 0s, network_mode: none,
-        volumes: ['./app:/app'], pre_stop: [{command: [sh, -c, 'echo task > /app/code']}],
-        deploy: {update_config: {monitor: 1ms, order: stop-first}}})");
+  const std::string project = R"(volumes: {sign: {}}
+services:
+  app:
+    image: tool:1
+    command: sh -c 'until test -e /sign/go; do sleep 0.1; done; echo task > /app/code; rm /sign/go; sleep 1000'
+    stop_grace_period: 0s
+    network_mode: none
+    volumes: ['./app:/app', 'sign:/sign']
+    deploy: {update_config: {monitor: 1ms}})";
+  WriteText(project_ / "compose.yaml", project);
   const Words deploy = CtlWithNewGrant("deployer") + Deploy();
   Good(Execute(deploy));
   InProject("echo 2 > app/code");
+  // The job makes the old task write after the check, and holds the delivery back until then.
+  WriteText(project_ / "compose.yaml", project + R"(
+    depends_on: {gate: {condition: service_completed_successfully}}
+  gate:
+    image: tool:1
+    command: sh -c 'touch /sign/go; while test -e /sign/go; do sleep 0.1; done'
+    network_mode: none
+    volumes: ['sign:/sign'])");
   const Finished late = Execute(deploy);
   EXPECT_NE(late.code, 0);
   EXPECT_THAT(late.err, AllOf(HasSubstr("the stack is deployed, but"), HasSubstr("./app/code;")));
