@@ -46,10 +46,11 @@ services:
         self.write(1)
         self.deploy("--atomic")
         self.assertIn("no other release that converged", self.ctl("stack", "rollback", "shop", code=255))
-        self.write(2, web="exit 3", more="extra: {<<: *base, entrypoint: [sleep, '600']}")
+        extra = "extra: {<<: *base, entrypoint: [sleep, '600']}"
+        self.write(2, web="exit 3", more=extra)
         self.deploy()
         until(lambda: self.history()[-1] == "2 grant:ci deploy failed")
-        self.write(3, web="exit 4")
+        self.write(3, web="exit 4", more=extra)
         error = self.deploy("--wait", code=255)
         self.assertIn("would be removed", self.ctl("stack", "rollback", "shop", "--dry-run"))
         done = self.ctl(*re.search("undo the whole release with: swarmctl (.*)", error)[1].split(), "--wait")
