@@ -111,15 +111,38 @@ Status ConvertRestart(const Fields& restart, pb::RestartPolicy* out) {
   return Status::Ok();
 }
 
+// Whether the service has keys that make no sense for a command that exits.
+bool HasKeysOfServer(const ServiceDraft& service) {
+  const Fields deploy = service.fields["deploy"];
+  const model::Service wanted = model::Of(service.out.spec);
+  return !service.fields["ports"].items().empty() || services::LooksLikeServer(wanted.spec()) ||
+         wanted.spec().replicated().replicas() > 1 || deploy["update_config"] ||
+         deploy["rollback_config"] || wanted.Has(option::kAutoscaleMax);
+}
+
 // Whether the service is meant to keep running. Stack files for Swarm rarely have a restart policy,
 // because Swarm restarts every task, so the keys that are typical of them count too.
 bool ShowsSignsOfServer(const ServiceDraft& service) {
   const Fields deploy = service.fields["deploy"];
-  const model::Service wanted = model::Of(service.out.spec);
-  return !service.fields["ports"].items().empty() || services::LooksLikeServer(wanted.spec()) ||
-         wanted.spec().replicated().replicas() > 1 || deploy["mode"] || deploy["placement"] ||
-         deploy["update_config"] || deploy["rollback_config"] || wanted.Has(option::kSchedule) ||
-         wanted.Has(option::kAutoscaleMax);
+  return HasKeysOfServer(service) || deploy["mode"] || deploy["placement"] ||
+         model::Of(service.out.spec).Has(option::kSchedule);
+}
+
+// A schedule restarts a server. Any other command must be a job, or it would run in a loop.
+Status ConvertSchedule(ServiceDraft& service, bool restarts_always) {
+  pb::ServiceSpec& spec = service.out.spec;
+  const model::Service wanted = model::Of(spec);
+  if (!wanted.Has(option::kSchedule) || wanted.IsJob() || restarts_always ||
+      HasKeysOfServer(service))
+    return Status::Ok();
+  if (const Fields mode = service.fields["deploy"]["mode"]; !mode.text().empty()) {
+    return mode.Error(service.Path("deploy.mode") + " is " + mode.text() +
+                      ", so the command would also run between the times of swarm.schedule; use " +
+                      mode.text() +
+                      "-job, or add restart: always to restart a server at those times");
+  }
+  SetJobSize(spec.replicated().replicas(), &spec);
+  return Status::Ok();
 }
 
 Status ConvertRestarts(ServiceDraft& service) {
@@ -133,12 +156,14 @@ Status ConvertRestarts(ServiceDraft& service) {
   }
   if (policy) SWARM_RETURN_IF_ERROR(ConvertRestartPolicy(policy, task.mutable_restart()));
 
-  const model::Service wanted = model::Of(service.out.spec);
   const bool has_policy = !restart.text().empty() || policy;
+  const bool always =
+      has_policy && model::Of(service.out.spec).restart().when == model::Restart::When::kAlways;
+  SWARM_RETURN_IF_ERROR(ConvertSchedule(service, always));
+  const model::Service wanted = model::Of(service.out.spec);
   // As under cron, a failed run waits for its next time.
   if (wanted.IsScheduledJob() && !has_policy)
     task.mutable_restart()->set_condition(pb::RestartPolicy::NONE);
-  const bool always = has_policy && wanted.restart().when == model::Restart::When::kAlways;
   if (always || ShowsSignsOfServer(service) || wanted.Has(option::kMayComplete))
     return Status::Ok();
   // Labels say this instead of the policy `none`, with which the service would also stay stopped

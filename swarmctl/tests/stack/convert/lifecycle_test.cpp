@@ -43,6 +43,25 @@ TEST_F(ConvertTest, AScheduledJobIsRetriedOnlyIfTheFileAsks) {
   EXPECT_FALSE(model::Of(Spec("restart: on-failure, " + job)).restart().never());
 }
 
+TEST_F(ConvertTest, AScheduleMakesAJobOfAnyServiceButAServer) {
+  const auto keys = [](const std::string& service, const std::string& deploy) {
+    return service + "deploy: {" + deploy + "labels: {swarm.schedule: '@daily'}}";
+  };
+  for (const char* deploy : {"", "placement: {constraints: [node.role==manager]}, "}) {
+    EXPECT_EQ(Spec(keys("", deploy)).DebugString(),
+              Spec(keys("", std::string("mode: replicated-job, ") + deploy)).DebugString());
+  }
+  EXPECT_TRUE(model::Of(Spec(keys("restart: on-failure, ", ""))).IsScheduledJob());
+  for (const std::string mode : {"replicated", "global"}) {
+    EXPECT_THAT(ErrorOf(Web(keys("", "mode: " + mode + ", "))),
+                testing::HasSubstr("use " + mode + "-job, or add restart: always"));
+  }
+  for (const char* server : {"restart: always, ", "ports: [80], ", "healthcheck: {test: x}, "}) {
+    for (const char* deploy : {"", "mode: global, "})
+      EXPECT_FALSE(model::Of(Spec(keys(server, deploy))).IsJob()) << server << deploy;
+  }
+}
+
 TEST_F(ConvertTest, AServiceWithVisitorsAndWithoutDataStartsFirst) {
   const auto deployed = [this](const std::string& keys) {
     Stack stack = Convert(Web(keys));
