@@ -11,6 +11,7 @@
 
 #include "coroutines/calls.h"
 #include "model/service.h"
+#include "namespace_owners.h"
 #include "restore_plan.h"
 #include "users.h"
 
@@ -198,6 +199,9 @@ Async<Plan> Operation::Run(Function<Async<Status>()> steps) {
     if (!outcome.ok()) (void)co_await Undo();
     while (!(co_await UnlockAll()).ok()) (void)co_await Pause(scope_, kUnlockRetry);
   } while (PrepareRetryOnOtherNode(outcome));
+  // After an error, the joiners' messages say how to move their owners.
+  if (outcome.ok() && !plan_.targets.empty())
+    (void)co_await Transact(context_, std::bind_back(BringOwnersTo, plan_.targets, context_.Now()));
   Answer(outcome);
   co_return plan_;
 }

@@ -366,6 +366,17 @@ Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reade
   return out;
 }
 
+bool IsTiedToOtherMachine(const Reader& store, const ServicePtr& service,
+                          const std::string& node_id) {
+  if (!UsesMachine(store, service, true)) return false;
+  NodePtr node = NodeInLabel(store, *service, option::kMachine);
+  if (!node && IsInProject(*service)) {
+    const std::string stack = model::StackOf(*service);
+    node = Project(store, stack, ServicesOfStack(store, stack)).KnownNode();
+  }
+  return node && node->id() != node_id;
+}
+
 void RecordProjectNode(Transaction& tx, const Task& task, TieCache& cache) {
   const ServicePtr service = tx.Get<pb::Service>(task.service_id);
   if (!service || !IsInProject(*service)) return;

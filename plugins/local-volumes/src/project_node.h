@@ -23,6 +23,9 @@ constraint::Affinity WithProjectNode(constraint::Affinity by_data, const Task& t
 // Returns the project's node if it can take the service now, or else the task's current node.
 constraint::Affinity NodeToReturnTo(const Task& task, const ServicePtr& service,
                                     const Reader& store, TieCache& cache);
+// Returns whether a new task of the service may wait for a machine other than this node.
+bool IsTiedToOtherMachine(const Reader& store, const ServicePtr& service,
+                          const std::string& node_id);
 
 // Stores the project's node when a task gets its node, so that a failover does not change it.
 void RecordProjectNode(Transaction& tx, const Task& task, TieCache& cache);

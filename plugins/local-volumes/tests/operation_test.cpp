@@ -192,6 +192,55 @@ TEST_F(OperationTest, AMoveDeletesTheSourceLast) {
   EXPECT_EQ(Place("db"), "n2");
 }
 
+class JoinerMoveTest : public OperationTest {
+ protected:
+  // Starts the owner s_vpn and its joiner s_app on n1, and moves the joiner's volume to n2.
+  void MoveJoinersData(const std::vector<std::string>& owners_volumes, const Edit& edit = {}) {
+    for (const char* id : {"n1", "n2", "n3"}) {
+      world_.EditNode(id, [](pb::Node& node) {
+        auto& engine = *node.mutable_description()->mutable_engine();
+        engine.set_engine_version("oci");
+        (*engine.mutable_labels())["swarm.agent-version"] = "0.6.0";
+        (*engine.mutable_labels())["swarm.features"] = model::KnownFeatures();
+      });
+    }
+    AddOnN1("s_vpn", owners_volumes, [&edit](pb::ServiceSpec& spec) {
+      model::SetStack("s", spec.mutable_annotations()->mutable_labels());
+      option::kShares.Set(spec.mutable_annotations()->mutable_labels(), "network");
+      if (edit) edit(spec);
+    });
+    Add("s_app", 1, {"data"}, [](pb::ServiceSpec& spec) {
+      model::SetStack("s", spec.mutable_annotations()->mutable_labels());
+      option::kJoinNetwork.Set(spec.mutable_annotations()->mutable_labels(), "service:vpn");
+    });
+    std::vector<NodeVolume> listed = {Listed("data")};
+    for (const std::string& name : owners_volumes) listed.push_back(Listed(name));
+    Report("n1", listed);
+    ASSERT_EQ(Place("s_app"), "n1");
+    api::MoveLocalVolumeRequest request;
+    request.set_name("data");
+    request.set_target_node_id("n2");
+    Start([request](Operation& operation) { return operation.Move(request); });
+    EXPECT_EQ(client_->outcome, Code::kOk);
+  }
+};
+
+TEST_F(JoinerMoveTest, TheOwnerMovesToo) {
+  MoveJoinersData({});
+  EXPECT_THAT(Places("s_vpn"), ElementsAre("n2"));
+  EXPECT_THAT(Places("s_app"), ElementsAre("n2"));
+}
+
+TEST_F(JoinerMoveTest, AnOwnerWithDataOfItsOwnKeepsRunning) {
+  MoveJoinersData({"keys"});
+  EXPECT_THAT(Places("s_vpn"), ElementsAre("n1"));
+}
+
+TEST_F(JoinerMoveTest, AnOwnerWhoseConstraintsForbidTheNodeKeepsRunning) {
+  MoveJoinersData({}, Constrain("node.id==n1"));
+  EXPECT_THAT(Places("s_vpn"), ElementsAre("n1"));
+}
+
 TEST_F(OperationTest, ACancelledMoveDeletesItsTargetAndUnlocks) {
   nodes_->unanswered = "CHANGES data@n1";
   StartMove();
