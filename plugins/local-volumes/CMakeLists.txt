@@ -3,7 +3,7 @@ swarm_add_plugin(local-volumes
           src/borrowers.cpp src/operation.cpp src/placement.cpp src/plans.cpp src/reconcile.cpp src/transfer.cpp
           src/data_plan.cpp src/mount_warnings.cpp src/namespace_owners.cpp src/project_folders.cpp src/second_writers.cpp
           src/project_node.cpp src/restore_plan.cpp src/tie_cache.cpp src/tie_resolver.cpp src/ties.cpp
-          src/users.cpp src/volume_catalog.cpp src/volume_list.cpp src/volume_service.cpp
+          src/returning.cpp src/users.cpp src/volume_catalog.cpp src/volume_list.cpp src/volume_service.cpp
   LINK swarm_access_roles swarm_automation swarm_base swarm_constraint swarm_coroutines swarm_conditions swarm_model
        swarm_service_data swarm_slots swarm_privileges swarm_spec swarm_template
        swarm_lenient_writers swarm_restore_record swarm_volume_mounts)

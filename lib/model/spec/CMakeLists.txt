@@ -5,7 +5,7 @@ swarm_add_library(swarm_spec
           src/placement.cpp src/volumes.cpp src/generic_resources.cpp src/tmpfs.cpp src/logins.cpp
           src/limits.cpp src/server.cpp src/validation.cpp
           src/label_warnings.cpp src/releases.cpp src/image_pins.cpp src/image_renewal.cpp
-          src/removed_objects.cpp
+          src/released_image.cpp src/removed_objects.cpp
   LINK swarm_base swarm_constraint swarm_conditions swarm_model OpenSSL::Crypto)
 target_link_libraries(swarm_spec PRIVATE swarm_domains swarm_mesh swarm_registry)
 # Only those who use logins get the registry's code into their programs.

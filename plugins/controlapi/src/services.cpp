@@ -55,6 +55,11 @@ Result<ServicePtr> CreateNew(const Backend& backend, const pb::ServiceSpec& spec
   backend.gatekeepers().AddWarnings({}, spec, tx, review);
   SWARM_RETURN_IF_ERROR(CheckReferencesExist(spec, tx));
   SWARM_RETURN_IF_ERROR(AttachToNetworks(spec, nullptr, tx));
+  if (std::string former = backend.data().FormerId(spec, tx); !former.empty()) {
+    service->set_id(std::move(former));
+    // Its former tasks may still exist, and must not count as being of this version.
+    service->mutable_spec_version()->set_index(backend.store().Read()->index().value());
+  }
   auto created = Create(tx, std::move(service));
   if (!store_errors::Is(created.status(), store_errors::kNameConflict)) return created;
   return Status(Code::kAlreadyExists, created.status().message() + ": service " +

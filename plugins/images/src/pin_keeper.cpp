@@ -146,7 +146,7 @@ void PinKeeper::Reconcile(const std::string& service_id, kit::Reconciler::Done d
   const ViewPtr view = context_.Read();
   if (!kImagePins.Has(*view, service_id)) {
     const auto service = view->Get<pb::Service>(service_id);
-    if (!service || CurrentPins(*view, *service).pins(0).digest().empty()) return done({});
+    if (!service || !HasDigest(CurrentPins(*view, *service).pins(0))) return done({});
   }
   context_.Update(
       [service_id](Transaction& tx) {

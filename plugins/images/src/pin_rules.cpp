@@ -19,6 +19,7 @@
 #include "service/image_pins.h"
 #include "service/image_renewal.h"
 #include "service/release_records.h"
+#include "service/released_image.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -59,9 +60,9 @@ bool HaveSameContainer(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
          model::Of(a).HasSameOptionsForNodes(model::Of(b));
 }
 
-// If a rollback of its stack has written the service, returns the digest that the service had in
-// the target release. That digest is empty if the release has not recorded it.
-std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Service& service) {
+// If a rollback of its stack has written the service, returns the digests that the service had in
+// the target release. They are empty if the release has not recorded them.
+std::optional<api::ImagePin> PinOfRollback(const Reader& reader, const pb::Service& service) {
   const auto newest = NewestRelease(reader, service);
   if (!newest || newest->origin() != api::Release::ROLLBACK) return std::nullopt;
   const std::string& name = service.spec().annotations().name();
@@ -77,7 +78,18 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
   if (!is_written_by_release || !target || !target->services().contains(name)) return std::nullopt;
   const api::ReleasedService& then = target->services().at(name);
   if (!HaveSameContainer(then.spec(), service.spec())) return std::nullopt;
-  return then.image_digest();
+  return services::PinOfReleasedImage(then.image_digest());
+}
+
+void ReturnToImageOf(const api::ImagePin& released, api::ImagePin* pin) {
+  if (!HasDigest(released) || (!released.digest().empty() && released.digest() == pin->digest()))
+    return;
+  for (const auto& [node, digest] : released.node_digests()) {
+    // As after any rollback, the next deployment follows the engine's tag again.
+    if (pin->tagged_ids().contains(node)) (*pin->mutable_tagged_ids())[node] = digest;
+  }
+  pin->set_digest(released.digest());
+  *pin->mutable_node_digests() = released.node_digests();
 }
 
 // Returns the pins of the stack's other long-running services that have the service's tag.
@@ -262,10 +274,10 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   };
   const api::ImagePin previous = ScopeOfVersion(service, service.previous_spec());
   const std::optional<pb::ServiceSpec> ran = LastVersionThatRan(reader, service);
-  const std::optional<std::string> rollback_digest = DigestOfRollback(reader, service);
+  const std::optional<api::ImagePin> of_rollback = PinOfRollback(reader, service);
   const api::ImagePin* inherited = nullptr;
   api::ImagePins original_pins;
-  if (rollback_digest || IsRollingBack(service) || is_needed(current)) {
+  if (of_rollback || IsRollingBack(service) || is_needed(current)) {
     inherited = FindPin(stored, current);
   } else if (model::Of(service).IsOneOff()) {
     inherited = FindOriginalsPin(reader, service.spec(), &original_pins);
@@ -285,10 +297,7 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
     *current.mutable_node_digests() = inherited->node_digests();
     *current.mutable_tagged_ids() = inherited->tagged_ids();
   }
-  if (rollback_digest && !rollback_digest->empty() && *rollback_digest != current.digest()) {
-    current.set_digest(*rollback_digest);
-    current.clear_node_digests();
-  }
+  if (of_rollback) ReturnToImageOf(*of_rollback, &current);
 
   needed.push_back(previous);
   if (ran) needed.push_back(ScopeOfVersion(service, *ran));

@@ -19,6 +19,7 @@
 #include "service/image_pins.h"
 #include "service/image_renewal.h"
 #include "service/release_records.h"
+#include "service/released_image.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -248,6 +249,34 @@ TEST_F(PinsTest, TheRollbackOfAStackGivesTheDigestOfItsTargetOnce) {
     task.set_force_update(task.force_update() + 1);
   });
   EXPECT_EQ(Start("m1", "v4"), "v3") << "the old image must not get rights that it never had";
+}
+
+TEST_F(PinsTest, TheRollbackOfAStackReturnsEachEngineToItsOwnImage) {
+  constexpr Origin kBuilt = api::PinImageRequest::NODE;
+  const auto image = [this] {
+    return services::ImageToRelease(*world_.view(), *world_.Service("web"));
+  };
+  Start("m1", "good", kBuilt);
+  Start("w1", "also good", kBuilt);
+  const std::string good = image();
+  api::Release target;
+  *(*target.mutable_services())["web"].mutable_spec() = world_.Service("web")->spec();
+  (*target.mutable_services())["web"].set_image_digest(good);
+  Renew("web", services::ImageOrigin::kNode);
+  EXPECT_EQ(Start("m1", "bad", kBuilt), "bad");
+  EXPECT_FALSE(services::IsSameReleasedImage(image(), good));
+  api::Release rollback;
+  rollback.set_origin(api::Release::ROLLBACK);
+  rollback.set_target(1);
+  rollback.add_to_write("web");
+  world_.Write([&](Transaction& tx) {
+    SWARM_RETURN_IF_ERROR(services::kReleases.Put(tx, services::ReleaseKey("shop", 1), target));
+    return services::kReleases.Put(tx, services::ReleaseKey("shop", 3), rollback);
+  });
+  Force();
+  EXPECT_EQ(Start("m1", "bad", kBuilt), "good");
+  EXPECT_EQ(Start("w1", "bad", kBuilt), "also good");
+  EXPECT_EQ(Ask(AddTask("m2")), "") << "no node chooses the image of another";
 }
 
 // The stack "shop", whose services all have the tag of `web`.

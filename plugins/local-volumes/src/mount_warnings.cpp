@@ -122,7 +122,7 @@ std::vector<MountedCopy> DataInUse(const Reader& store, const ServicePtr& servic
 
 std::string DescribeWithExpiry(const Copy& copy, bool service_ends) {
   const bool expires = copy.volume().has_slot() && service_ends;
-  return Describe(copy) + (expires ? ", which is retained for seven days" : "");
+  return Describe(copy) + (expires ? ", which is retained for at least seven days" : "");
 }
 
 std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next) {

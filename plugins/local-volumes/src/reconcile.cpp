@@ -10,6 +10,7 @@
 #include "claims.h"
 #include "files.h"
 #include "model/service.h"
+#include "returning.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
@@ -66,6 +67,12 @@ TaskPtr LastUserOf(const Reader& store, const Copy& copy) {
 // the copy.
 bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, WallTime now, Copy* copy) {
   const ServicePtr service = store.Get<pb::Service>(copy->volume().slot().service_id());
+  if (!service && IsOfKeptService(store, *copy)) {
+    // The service may return, and its tasks must then be placed here.
+    if (copy->has_expires_at()) copy->set_state(Copy::PRESENT);
+    copy->clear_expires_at();
+    return false;
+  }
   if (!service) {
     // Without a claim, the service may merely be unknown, as after the restore of an older backup.
     // Its volume must then not expire.
@@ -270,7 +277,8 @@ bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolum
     return false;
   return copy.operation().empty() && !HasDependents(store, copy) &&
          ((listed.kind() == NodeVolume::SLOT && IsEmptyFolder(listed.probe())) ||
-          (copy.has_expires_at() && ToWallTime(copy.expires_at()) <= now));
+          (copy.has_expires_at() && ToWallTime(copy.expires_at()) <= now &&
+           !IsOfKeptService(store, copy)));
 }
 
 }  // namespace swarm::local_volumes

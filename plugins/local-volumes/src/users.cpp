@@ -324,8 +324,9 @@ std::map<std::string, ServicePtr> ServiceUsers::Of(const Copy& copy) const {
     for (auto [at, end] = by_name_.equal_range(claim.service()); at != end; ++at) {
       const Task task = ExampleTask(at->second, slots.empty() ? 0 : slots[0]);
       // A version without an ID belongs to a removed service that a rollback would re-create. It
-      // counts as a user of its expiring copy, because the operator will then want that data back.
-      const bool was_its = copy.has_expires_at() && at->second->id().empty();
+      // counts as a user of its anonymous volumes, which it gets back, and of its expiring copies.
+      const bool was_its =
+          (copy.volume().has_slot() || copy.has_expires_at()) && at->second->id().empty();
       if (was_its || WouldUse(store_, task, copy)) out[claim.service()] = at->second;
     }
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "returning.h"
 #include "swarm/times.h"
 #include "volumes/stored_copies.h"
 
@@ -37,6 +38,11 @@ bool VolumeCatalog::WasReplacedSince(const std::string& service, WallTime time,
       volumes::StoredCopies(store, service, volumes::kCopyUserIndex), [time](const auto& copy) {
         return copy.has_refilled_at() && ToWallTime(copy.refilled_at()) > time;
       });
+}
+
+std::string VolumeCatalog::FormerId(const pb::ServiceSpec& spec,
+                                    const Reader& store) const noexcept {
+  return FormerIdOf(store, spec);
 }
 
 }  // namespace swarm::local_volumes

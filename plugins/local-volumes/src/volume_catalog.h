@@ -24,6 +24,7 @@ class VolumeCatalog final : public Provides<service_data::Catalog> {
                           const Reader& store) const noexcept override;
   bool WasReplacedSince(const std::string& service, WallTime time,
                         const Reader& store) const noexcept override;
+  std::string FormerId(const pb::ServiceSpec& spec, const Reader& store) const noexcept override;
 };
 
 }  // namespace swarm::local_volumes

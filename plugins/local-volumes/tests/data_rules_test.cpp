@@ -5,6 +5,7 @@
 #include "model/service.h"
 #include "placement.h"
 #include "second_writers.h"
+#include "service/release_records.h"
 #include "swarm/times.h"
 #include "volume_world.h"
 #include "volumes/lenient_writers.h"
@@ -749,6 +750,33 @@ TEST_F(DataRulesTest, TheVolumeOfARemovedSlotIsKeptForSevenDays) {
   EXPECT_FALSE(expired("n2", 1000));
   volume.mutable_probe()->set_has_files(false);
   EXPECT_TRUE(expired("n1", 0));
+}
+
+TEST_F(DataRulesTest, AServiceGetsItsAnonymousVolumeBackWhileAReleaseHasIt) {
+  const pb::ServiceSpec db = SpecInStack("shop_db", {});
+  Deploy(db);
+  ReportImageVolume("shop_db", "/pg", true);
+  const NodeVolume volume = Stored("shop_db.1.data").volume();
+  api::Release release;
+  (*release.mutable_services())["shop_db"].set_id("shop_db");
+  *(*release.mutable_services())["shop_db"].mutable_spec() = db;
+  const std::string key = services::ReleaseKey("shop", 1);
+  world_.Write([&](Transaction& tx) { return services::kReleases.Put(tx, key, release); });
+  EXPECT_EQ(catalog_.FormerId(db, *world_.view()), "") << "the ID is in use";
+  world_.RemoveService("shop_db");
+  AdvanceTime();
+  Report("n1", {volume});
+  EXPECT_FALSE(HasExpired(*world_.view(), "n1", volume, WallTime(std::chrono::hours(1000))));
+  EXPECT_EQ(catalog_.FormerId(db, *world_.view()), "shop_db");
+  EXPECT_THAT(PlanOf({db}), Not(HasSubstr("starts empty")));
+  pb::ServiceSpec global = db;
+  global.mutable_global();
+  EXPECT_EQ(catalog_.FormerId(global, *world_.view()), "");
+
+  world_.Write([&](Transaction& tx) { return services::kReleases.Remove(tx, key); });
+  Report("n1", {volume});
+  EXPECT_EQ(catalog_.FormerId(db, *world_.view()), "");
+  EXPECT_TRUE(HasExpired(*world_.view(), "n1", volume, WallTime(std::chrono::hours(1000))));
 }
 
 TEST_F(DataRulesTest, AForgottenCopyStaysRetainedAfterARejoinUntilItIsCopiedBack) {

@@ -8,6 +8,7 @@
 #include "base/canonical_bytes.h"
 #include "model/service.h"
 #include "rollout/equivalence.h"
+#include "service/released_image.h"
 #include "swarm/times.h"
 
 namespace swarm::releases {
@@ -284,7 +285,8 @@ void Recorder::AddPins(const std::map<std::string, std::string>& pins, WallTime 
     const bool was_restarted = restarts != recorded.spec().task().force_update();
     if (pin->second == recorded.image_digest() && !was_restarted) continue;
     if (was_restarted && !recorded.image_digest().empty() &&
-        pin->second != recorded.image_digest() && !model::Of(recorded.spec()).IsJob()) {
+        !services::IsSameReleasedImage(pin->second, recorded.image_digest()) &&
+        !model::Of(recorded.spec()).IsJob()) {
       renewed.insert(*pin);
       continue;
     }

@@ -8,7 +8,7 @@
 #include "kit/caller.h"
 #include "model/service.h"
 #include "records.h"
-#include "service/image_pins.h"
+#include "service/released_image.h"
 #include "stack_state.h"
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
@@ -301,7 +301,7 @@ void Rollouts::RecordDigests(Recorder& recorder) {
   const ViewPtr view = context_.Read();
   std::map<std::string, std::string> pins;
   for (const auto& [name, service] : recorder.services()) {
-    std::string digest = services::PinnedDigestOf(*view, *service);
+    std::string digest = services::ImageToRelease(*view, *service);
     if (!digest.empty()) pins[name] = std::move(digest);
   }
   recorder.AddPins(pins, context_.Now());

@@ -11,6 +11,7 @@
 #include "model/service.h"
 #include "rollout/diff.h"
 #include "rollout/objects.h"
+#include "service/released_image.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
@@ -46,7 +47,7 @@ std::vector<std::string> ReleaseChanges(const Release& before, const Release& af
     const std::string& image = spec.task().container().image();
     const std::string& digest = after.services().at(name).image_digest();
     if (earlier.spec().task().container().image() == image && !earlier.image_digest().empty() &&
-        !digest.empty() && digest != earlier.image_digest())
+        !digest.empty() && !services::IsSameReleasedImage(digest, earlier.image_digest()))
       out.push_back(absl::StrCat(name, ": ", NewContentText(image)));
     const pb::ServiceSpec from = ComparedPart(earlier.spec());
     const pb::ServiceSpec to = ComparedPart(spec);

@@ -11,6 +11,7 @@
 #include "model/service.h"
 #include "rollout/equivalence.h"
 #include "service/logins.h"
+#include "service/released_image.h"
 #include "swarm/times.h"
 
 namespace swarm::rollout {
@@ -38,7 +39,7 @@ bool RunsOtherContent(const api::ReleasedService& then, const pb::Service* store
   if (task.container().image() != then.spec().task().container().image()) return false;
   if (newest == nullptr || !newest->services().contains(NameOf(*stored))) return true;
   const api::ReleasedService& now = newest->services().at(NameOf(*stored));
-  return now.image_digest() != then.image_digest() ||
+  return !services::IsSameReleasedImage(now.image_digest(), then.image_digest()) ||
          now.spec().task().force_update() != task.force_update();
 }
 
@@ -50,10 +51,11 @@ pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const pb::S
   const std::string image = FamiliarImage(spec.task().container().image());
   const auto tag = tags.by_tag.find(image);
   const bool pin_suffices = tags.are_pinned && !tags.has_nodes_without_pins;
-  if (pin_suffices || IsUntouched(service, stored) || service.image_digest().empty() ||
-      (tag != tags.by_tag.end() && tag->second == service.image_digest()))
+  const std::string digest = services::PinOfReleasedImage(service.image_digest()).digest();
+  if (pin_suffices || IsUntouched(service, stored) || digest.empty() ||
+      (tag != tags.by_tag.end() && tag->second == digest))
     return spec;
-  const std::string pinned = image + "@" + service.image_digest();
+  const std::string pinned = image + "@" + digest;
   spec.mutable_task()->mutable_container()->set_image(pinned);
   // Put the digest into the label too, as if the Compose file had named it. The next deployment by
   // any client then sees that the file has no digest, and follows the tag again.

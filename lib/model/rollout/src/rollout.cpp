@@ -88,8 +88,8 @@ void Rollout::Advance() {
     return;
   }
   const bool waits = plan_.wait() && result_.ok() && !waits_.empty();
-  // Pruning retains a service's anonymous volumes, but a rollback does not reattach them. So an
-  // atomic rollout prunes only after all waits.
+  // An atomic rollout prunes only after all waits, so that a failure does not interrupt the
+  // services that it would remove.
   if (plan_.prune() && result_.ok() && !(plan_.atomic() && waits)) {
     for (const Stored& orphan : plan_.orphans()) QueueRemoval(orphan);
   }

@@ -4,6 +4,7 @@
 
 #include "registry/reference.h"
 #include "rollout/rollback.h"
+#include "service/released_image.h"
 
 namespace swarm::rollout {
 namespace {
@@ -24,7 +25,7 @@ bool HaveSameTag(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
 
 std::string DigestOf(const swarmd::v1::ReleasedService& service) {
   const std::string in_name = DigestIn(service.spec().task().container().image());
-  return in_name.empty() ? service.image_digest() : in_name;
+  return in_name.empty() ? services::PinOfReleasedImage(service.image_digest()).digest() : in_name;
 }
 
 std::map<std::string, std::uint64_t> FirstReleasesOfDigests(const Releases& releases) {

@@ -1,6 +1,7 @@
 #include "service/releases.h"
 
 #include "service/image_pins.h"
+#include "service/released_image.h"
 #include "swarmd/v1/releases.pb.h"
 
 namespace swarm::services {
@@ -14,10 +15,11 @@ void ForEachKeptSpec(const Reader& reader,
     if (swarmd::v1::Release release; payload.UnpackTo(&release)) {
       for (auto& [name, service] : *release.mutable_services()) {
         visit(service.spec());
-        if (service.image_digest().empty()) continue;
+        const std::string digest = PinOfReleasedImage(service.image_digest()).digest();
+        if (digest.empty()) continue;
         // Add the digest, because the tag may point to another image by now.
         *service.mutable_spec()->mutable_task()->mutable_container()->mutable_image() +=
-            "@" + service.image_digest();
+            "@" + digest;
         visit(service.spec());
       }
     } else if (swarmd::v1::ServiceVersions versions; payload.UnpackTo(&versions)) {

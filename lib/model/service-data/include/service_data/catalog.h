@@ -38,6 +38,12 @@ class Catalog {
                                 const Reader& /*store*/) const noexcept {
     return false;
   }
+  // Returns the ID that a new service must take to get back the anonymous volumes that it had
+  // before it was removed from its stack, or "".
+  virtual std::string FormerId(const pb::ServiceSpec& /*spec*/,
+                               const Reader& /*store*/) const noexcept {
+    return "";
+  }
 
   // Returns whether the service has data on a node or in a cluster volume.
   bool HasData(const pb::ServiceSpec& spec, const Reader& store) const {
