@@ -337,9 +337,16 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
   const bool stray = !HasExecutor(parts_.executors, entry->executor);
   entry->reboot = std::make_shared<RebootStep>();
   entry->lent = MakeLentVolumes(*entry, task);
-  entry->copies =
-      ProjectCopies::For(task, {scope_, parts_.images, VolumeStoresOf(parts_.executors),
-                                entry->executor, std::bind_front(&Worker::ReviewTask, this, id)});
+  const auto all_copies = [this] {
+    std::vector<const ProjectCopies*> out;
+    for (const auto& [other_id, other] : tasks_) {
+      if (other.copies) out.push_back(other.copies.get());
+    }
+    return out;
+  };
+  entry->copies = ProjectCopies::For(
+      task, {scope_, parts_.images, VolumeStoresOf(parts_.executors), entry->executor,
+             std::bind_front(&Worker::ReviewTask, this, id), all_copies});
   TaskSteps steps = MakeSteps(*entry, task);
   if (!IsTerminal(status.state())) {
     const TaskStep::Circumstances circumstances{.executor = entry->executor,

@@ -393,6 +393,18 @@ TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
               testing::EndsWith("; s_db gets the project's earlier files in its volume"));
   EXPECT_THAT(rollout::RollbackSummary(one, &one, true),
               testing::HasSubstr("no volume was changed"));
+
+  // Only the migration of the second release has been deployed, and has delivered its files.
+  rollout::Services services;
+  *services.Add()->mutable_spec() = one.services().at("s_db").spec();
+  const auto replaces_tasks = [&] {
+    return rollout::PlanRollback(one, {services}).value().services.at(0).replaces_tasks;
+  };
+  EXPECT_FALSE(replaces_tasks());
+  pb::ServiceSpec& migration = *services.Add()->mutable_spec() = two.services().at("s_db").spec();
+  migration.mutable_annotations()->set_name("s_migrate");
+  migration.mutable_replicated_job();
+  EXPECT_TRUE(replaces_tasks());
 }
 
 TEST(SpecsTest, AOneOffJobBelongsToNoStack) {

@@ -63,7 +63,8 @@ std::string ConflictText(const PlannedDelivery& delivery, std::vector<std::strin
     path = delivery.is_file ? delivery.path : delivery.path + "/" + path;
   return fmt::format(
       "both the project and a task have changed {}{}; make the two versions equal with `swarmctl "
-      "cp`, in either direction, or undo the change in the project",
+      "cp`, in either direction, delete the task's files from a folder that the project replaces, "
+      "or undo the change in the project",
       Join(paths, ", "), more > 0 ? fmt::format(" and {} more", more) : "");
 }
 
@@ -98,18 +99,20 @@ Status ConfirmDeliveries(Invocation& run, const MountFacts& facts, const MountRe
   std::vector<std::string> errors;
   for (const PlannedDelivery& delivery : report.deliveries) {
     for (const swarmd::v1::LocalVolume& volume : facts.volumes) {
-      if (!delivery.is_new || !Receives(volume, delivery)) continue;
+      if (!Receives(volume, delivery)) continue;
       const auto conflicts = ConflictsInVolume(run.client, volume, delivery.files);
       if (conflicts.ok() && !conflicts->empty())
         errors.push_back(Escaped(delivery.where + ConflictText(delivery, *conflicts)));
-      if (conflicts.ok() || conflicts.status().code() == Code::kNotFound) continue;
+      if (conflicts.ok() || !delivery.is_new || conflicts.status().code() == Code::kNotFound)
+        continue;
       run.Warn(fmt::format("{}cannot confirm that {} was delivered: {}", delivery.where,
                            delivery.path, OneLine(conflicts.status().message())));
     }
   }
   if (errors.empty()) return Status::Ok();
   return {Code::kFailedPrecondition,
-          "the stack is deployed, but keeps files that a task has changed meanwhile:\n" +
+          "the stack is deployed, but keeps files that a task has changed meanwhile, or has open "
+          "for writing:\n" +
               Join(errors, "\n")};
 }
 

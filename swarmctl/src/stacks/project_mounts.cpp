@@ -11,6 +11,7 @@
 #include "compose/paths.h"
 #include "model/service.h"
 #include "output/words.h"
+#include "rollout/rollback.h"
 #include "stacks/copy_planner.h"
 #include "stacks/mount_locations.h"
 #include "stacks/project_files.h"
@@ -184,6 +185,7 @@ class MountPlacer {
     if (chosen->has_data() && (path.holder == nullptr || path.holder == &path))
       data_[SourceOf(path.path)] = *chosen;
     WarnOfUnusedFiles(path, *chosen);
+    if (chosen->kind == Kind::kVolume) CopyOwnerOfFolder(path);
     // The services' names, by the description of the location that they get.
     std::map<std::string, std::set<std::string>> users;
     for (const PathUse& use : path.uses) {
@@ -411,6 +413,31 @@ class MountPlacer {
     return MountLocation{Kind::kCopiedVolume};
   }
 
+  // A new volume gets the owner and mode of an empty folder, through a copy that has no files.
+  void CopyOwnerOfFolder(ProjectPath& path) {
+    if (SupportFor(path) != CopySupport::kAllNodes) return;
+    const std::string volume = NameOfVolume(stack_.name, path.path, Kind::kVolume);
+    for (const PathUse& use : path.uses) {
+      const std::string target = model::Mount(*use.mount()).target();
+      const auto stored = facts_.StoredMount(*use.spec, target);
+      if (!stored || stored->source() != volume) continue;
+      // Keep the stored copy, so that another checkout replaces no task.
+      const pb::Service& service = facts_.services.at(use.spec->annotations().name());
+      const std::string copy = model::Of(service).MembersOf(option::kCopy)[target];
+      if (facts_.copies->contains(rollout::DigestIn(copy))) path.copy = copy;
+      return;
+    }
+    if (path.kind != SourceKind::kEmptyFolder || path.path.starts_with('~')) return;
+    auto content = ReadCopy(path.source, path.path, {});
+    if (!content.ok()) return Warn(path, "loses its owner: " + content.status().message());
+    const struct stat top = content->entries.at("").info;
+    if (top.st_uid == 0 && top.st_gid == 0 && (top.st_mode & 07777) == 0755) return;
+    std::erase_if(content->entries, [](const auto& one) { return !one.first.empty(); });
+    const auto packed = PackCopy(*content, stack_.name);
+    if (!packed.ok()) return Warn(path, "loses its owner: " + packed.status().message());
+    path.copy = (report_.uploads[path.path] = *packed).reference;
+  }
+
   Result<MountLocation> KeepStoredCopy(ProjectPath& path) const {
     const std::string volume = NameOfVolume(stack_.name, path.path, Kind::kCopiedVolume);
     bool is_mounted = false;
@@ -530,14 +557,16 @@ class MountPlacer {
     LabelLocation(holder.path, location, use.spec);
     pb::Mount* mount = use.mount();
     const std::string target = model::Mount(*mount).target();
-    if ((is_copied_volume || location.kind == Kind::kCopied) && !holder.copy.empty())
+    if ((location.is_volume() || location.kind == Kind::kCopied) && !holder.copy.empty())
       option::kCopy.Set(use.container()->mutable_labels(), holder.copy, target);
     if (location.is_volume()) {
+      // Filling would give the volume to the image's user, whom the service does not run as.
+      const bool keeps_owner = !holder.copy.empty() && !use.container()->user().empty();
       mount->set_type(pb::Mount::VOLUME);
       mount->set_source(NameOfVolume(stack_.name, holder.path, location.kind));
       mount->clear_bind_options();
       model::SetStack(stack_.name, mount->mutable_volume_options()->mutable_labels());
-      mount->mutable_volume_options()->set_nocopy(is_copied_volume);
+      mount->mutable_volume_options()->set_nocopy(is_copied_volume || keeps_owner);
       mount->mutable_volume_options()->set_subpath(is_copied_volume ? path.subpath : "");
     } else if (location.kind == Kind::kCopied) {
       // The node puts the copy in its place. To the managers, it is a mount without data.

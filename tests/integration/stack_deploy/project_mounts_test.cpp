@@ -139,6 +139,28 @@ services:
   EXPECT_EQ(InTask("cat /app/code"), "task\n");
 }
 
+TEST_F(StackMountsTest, AWritableCopyHasTheFilesOfTheRunningRelease) {
+  InProject("mkdir app && echo 1 > app/code && echo true > app/step");
+  WriteText(project_ / "compose.yaml", R"(services:
+  app:
+    image: tool:1
+    command: [sh, -c, 'old=$$(cat /app/code); trap "echo $$old > /app/code; exit" TERM; sleep 1000 & wait']
+    stop_signal: SIGTERM
+    network_mode: none
+    volumes: ['./app:/app']
+    pre_start: [{command: sh /app/step}]
+    deploy: {update_config: {monitor: 1ms}})");
+  const Words deploy = CtlWithNewGrant("deployer") + Deploy();
+  Good(Execute(deploy));
+  InProject("echo 2 > app/code && echo false > app/step");
+  EXPECT_NE(Execute(deploy).code, 0);
+  EXPECT_TRUE(Eventually([this] { return InTask("cat /app/code") == "1\n"; }));
+  // The old task saves its version when it stops.
+  InProject("echo true > app/step");
+  Good(Execute(deploy));
+  EXPECT_EQ(InTask("cat /app/code"), "2\n");
+}
+
 TEST_F(StackMountsTest, RemovingWithVolumesDeletesOnlyTheStacksOwn) {
   // The stack has created this volume, and declares it as external now.
   manager().GoodCtl({"volume", "create", "s_external", "--label=com.docker.stack.namespace=s"});

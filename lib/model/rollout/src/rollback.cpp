@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -92,6 +93,34 @@ bool RedeliversFiles(const pb::ServiceSpec& now, const pb::ServiceSpec& then) {
     if (mount && mount->Is(model::Mount::Kind::kVolume) && delivered[target] != copy) return true;
   }
   return false;
+}
+
+// Returns the copies of the project's files that the service delivers, by volume.
+std::map<std::string, std::string> CopiesInVolumes(const pb::ServiceSpec& spec) {
+  std::map<std::string, std::string> out;
+  for (const auto& [target, copy] : model::Of(spec).MembersOf(option::kCopy)) {
+    const auto mount = model::Of(spec).MountAt(target);
+    if (mount && mount->Is(model::Mount::Kind::kVolume)) out[mount->source()] = copy;
+  }
+  return out;
+}
+
+// Another service, such as a migration, may have delivered other files to the step's volume. Only
+// a new task brings the release's files back, even if the step's service has not changed.
+void DeliverAgainAfterOthers(const Services& services, ServiceStep* step) {
+  const auto wanted = CopiesInVolumes(step->spec);
+  const auto has_other_copy = [&](const pb::Service& other) {
+    return &other != step->stored &&
+           std::ranges::any_of(CopiesInVolumes(other.spec()), [&wanted](const auto& one) {
+             return wanted.contains(one.first) && wanted.at(one.first) != one.second;
+           });
+  };
+  if (wanted.empty() || std::ranges::none_of(services, has_other_copy)) return;
+  std::uint64_t round = 0;
+  if (!absl::SimpleAtoi(std::string(model::Of(step->spec).Value(option::kRemounts)), &round))
+    round = 0;
+  option::kRemounts.Set(step->spec.mutable_task()->mutable_container()->mutable_labels(),
+                        std::to_string(round + 1));
 }
 
 // Makes the mount labels and constraints in `kept` name the node that has each mounted folder now.
@@ -235,6 +264,7 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
     step.where = absl::StrCat(title, ": services.", step.key);
     if (found) step.stored = found.mapped();
     step.spec = EarlierSpec(WithSameContent(*service, step.stored, facts.tags), step.stored);
+    DeliverAgainAfterOthers(facts.services, &step);
     step.renews_image =
         facts.tags.are_pinned && RunsOtherContent(*service, step.stored, facts.newest);
     if (facts.set_login) SWARM_RETURN_IF_ERROR(facts.set_login(&step.spec));

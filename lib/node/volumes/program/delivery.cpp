@@ -1,11 +1,16 @@
 // Delivers a project's files to a volume: see volumes/copied_files.h. Tasks may change the volume
 // meanwhile, so no link in it is followed.
+//
+// A request without `copy` prepares a task whose predecessor may still run, so it brings only what
+// the task cannot be prepared without. A request without `service` undoes a failed task's delivery.
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/sendfile.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <filesystem>
 #include <ranges>
 #include <set>
@@ -28,13 +33,34 @@ struct DeliveryRecord {
     std::string service;
     std::string copy;
   };
-  auto Fields(this auto& m) { return std::tie(m.files, m.deliveries); }
+  auto Fields(this auto& m) {
+    return std::tie(m.files, m.deliveries, m.copies, m.current, m.replaced, m.withheld);
+  }
 
   CopiedFiles files;
   // A service delivers each copy once. Otherwise the restart of a service that has not been updated
   // would take back what another service has delivered.
   std::vector<Last> deliveries;
+  std::vector<std::string> copies;    // in the order in which they first came
+  std::string current;                // the copy that was delivered last
+  CopiedFiles replaced;               // the files that `current` has replaced
+  std::vector<std::string> withheld;  // not replaced, because a task had them open for writing
 };
+
+// Returns nothing unless `name` is a folder.
+std::optional<std::size_t> CountEntriesAt(int parent, const std::string& name) {
+  const int folder = openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  if (folder < 0 && (errno == ENOENT || errno == ENOTDIR || errno == ELOOP)) return std::nullopt;
+  DIR* entries = folder < 0 ? nullptr : fdopendir(folder);
+  if (entries == nullptr) Fail(errno, "read " + name);
+  std::size_t count = 0;
+  while (const dirent* entry = readdir(entries)) {
+    const std::string_view found = entry->d_name;
+    if (found != "." && found != "..") ++count;
+  }
+  closedir(entries);
+  return count;
+}
 
 // A path's folder, which is open unless it is missing, and its name in that folder.
 struct PlaceInVolume {
@@ -71,6 +97,10 @@ class CopiedVolume {
   CopiedFiles Describe(const std::vector<std::string>& paths) const {
     CopiedFiles out;
     for (const std::string& path : paths) {
+      if (path.ends_with('/')) {
+        out.push_back(DescribeEntries(path));
+        continue;
+      }
       const PlaceInVolume place = Find(path);
       auto file =
           place.folder ? DescribeFile(place.folder.get(), place.name, path) : CopiedFile{path};
@@ -78,6 +108,15 @@ class CopiedVolume {
       out.push_back(*std::move(file));
     }
     return out;
+  }
+
+  bool IsOpenForWriting(const std::string& path) const {
+    const PlaceInVolume place = Find(path);
+    const base::Fd file(
+        openat(place.folder.get(), place.name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK));
+    // The kernel refuses the lease for such a file, and sends SIGIO if a writer comes later.
+    (void)std::signal(SIGIO, SIG_IGN);
+    return file && fcntl(file.get(), F_SETLEASE, F_RDLCK) != 0 && errno == EAGAIN;
   }
 
   // Without a readable record, every file counts as a task's, so none is overwritten.
@@ -92,6 +131,12 @@ class CopiedVolume {
   }
 
  private:
+  CopiedFile DescribeEntries(const std::string& path) const {
+    const PlaceInVolume place = Find(FolderOf(path));
+    const auto count = place.folder ? CountEntriesAt(place.folder.get(), place.name) : std::nullopt;
+    return count ? CopiedFile{path, S_IFDIR, std::to_string(*count)} : CopiedFile{path};
+  }
+
   const base::Fd root_;
 };
 
@@ -105,12 +150,24 @@ class Deliverer {
   ~Deliverer() { DeleteTree(work_path_); }
 
   void Run(DeliveryRecord record) {
+    const bool is_repeated = !request_.copy.empty() && request_.copy == record.current;
+    if (is_repeated) NoteRevertedFiles(&record);
     FileChanges changes = ChangesBetween(record.files, ReadSource());
+    if (request_.copy.empty() && !record.files.empty()) {
+      std::erase_if(changes, [own = request_.subpath + "/"](const auto& one) {
+        return !own.starts_with(one.first + "/") && !one.first.starts_with(own);
+      });
+    }
     const CopiedFiles present = volume_.Describe(PathsToCompare(changes));
     // A conflict arises here if a task has changed the file since swarmctl looked. The task's file
     // stays, and so does the old entry in the record, from which swarmctl learns of the conflict.
-    for (const std::string& path : ConflictsOf(changes, present)) changes.erase(path);
+    for (const std::string& path : ConflictsOf(changes, present)) {
+      changes.erase(path);
+      changes.erase(changes.lower_bound(path + "/"), changes.lower_bound(path + char{'/' + 1}));
+    }
     for (const CopiedFile& file : present) present_[file.path] = file;
+    WithholdOpenFiles(&changes, &record);
+    if (!is_repeated) record.replaced.clear();
 
     // Files reach the disk before they get their names, or a power cut could leave empty files
     // that would count as a task's.
@@ -127,13 +184,26 @@ class Deliverer {
     std::map<std::string, CopiedFile> delivered;
     for (const CopiedFile& file : record.files) delivered[file.path] = file;
     for (const auto& [path, change] : changes) {
-      if (!kept.contains(path) && Put(change)) delivered[path] = change.after;
+      if (kept.contains(path) || !Put(change)) continue;
+      delivered[path] = change.after;
+      if (!is_repeated && Replaces(change) && S_ISREG(change.before.mode) && change.after.exists())
+        record.replaced.push_back(change.before);
     }
     record.files.clear();
     for (auto& [path, file] : delivered) {
       if (file.exists()) record.files.push_back(std::move(file));
     }
-    WriteRecord(std::move(record));
+    if (!request_.copy.empty()) NoteDelivery(&record);
+    WriteRecord(record);
+  }
+
+  // An empty folder brings only its owner and mode. It leaves no record, because a database may
+  // insist on an empty folder.
+  static void AdoptOwner(const CopiedVolume& volume, const std::string& source) {
+    struct stat info{};
+    if (fstat(volume.root(), &info) == 0 && info.st_uid == 0 && info.st_gid == 0 &&
+        CountEntriesAt(volume.root(), ".") == 0U)
+      SetOwnerAndMode(volume.root(), source);
   }
 
  private:
@@ -175,6 +245,27 @@ class Deliverer {
     }
     if (error) Fail(error.value(), "read " + request_.source);
     return out;
+  }
+
+  // A step delivers while the old task runs, which may save its version again when it stops.
+  void NoteRevertedFiles(DeliveryRecord* record) const {
+    std::map<std::string, CopiedFile> reverted;
+    for (const CopiedFile& old : record->replaced) {
+      if (volume_.Describe({old.path}).front().HasContentOf(old)) reverted[old.path] = old;
+    }
+    for (CopiedFile& file : record->files) {
+      if (const auto old = reverted.find(file.path); old != reverted.end()) file = old->second;
+    }
+  }
+
+  // What a task writes to a file that has been replaced would be lost.
+  void WithholdOpenFiles(FileChanges* changes, DeliveryRecord* record) const {
+    record->withheld.clear();
+    for (const auto& [path, change] : *changes) {
+      if (Replaces(change) && S_ISREG(present_.at(path).mode) && volume_.IsOpenForWriting(path))
+        record->withheld.push_back(path);
+    }
+    for (const std::string& path : record->withheld) changes->erase(path);
   }
 
   // Whether the volume gets other content at the path, and not only other permissions.
@@ -273,11 +364,24 @@ class Deliverer {
     return fstat(folder, &info) == 0 && info.st_uid == 0 && (info.st_mode & 0777) == 0700;
   }
 
-  void WriteRecord(DeliveryRecord record) const {
-    auto& all = record.deliveries;
-    std::erase_if(all, [this](const auto& last) { return last.service == request_.service; });
+  void NoteDelivery(DeliveryRecord* record) const {
+    auto& copies = record->copies;
+    if (copies.size() >= kMostRememberedServices) copies.erase(copies.begin());
+    if (!std::ranges::contains(copies, request_.copy)) copies.push_back(request_.copy);
+    record->current = request_.copy;
+    // Later copies have been undone, and an incomplete one is not done, so they may come again.
+    const bool is_complete = record->withheld.empty();
+    const std::set<std::string> due(
+        std::ranges::find(copies, request_.copy) + (is_complete ? 1 : 0), copies.end());
+    auto& all = record->deliveries;
+    std::erase_if(all, [&](const auto& last) {
+      return last.service == request_.service || due.contains(last.copy);
+    });
     if (all.size() >= kMostRememberedServices) all.erase(all.begin());
-    all.push_back({request_.service, request_.copy});
+    if (is_complete && !request_.service.empty()) all.push_back({request_.service, request_.copy});
+  }
+
+  void WriteRecord(const DeliveryRecord& record) const {
     const base::Fd file(openat(work_.get(), kDeliveryRecord, O_WRONLY | O_CREAT, 0600));
     Require(file && base::WriteAll(file.get(), Encoded(record)), kDeliveryRecord);
     Sync();
@@ -318,6 +422,32 @@ void LinkFile(const CopiedVolume& volume, const std::string& subpath, const std:
   (void)base::WriteAll(1, link);
 }
 
+bool IsDeliveryDue(const helper::Deliver& request, const CopiedVolume& volume,
+                   const DeliveryRecord& record) {
+  if (!request.copy.empty()) {
+    return !std::ranges::contains(record.deliveries,
+                                  DeliveryRecord::Last{request.service, request.copy});
+  }
+  if (record.files.empty()) return true;
+  struct stat wanted{};
+  if (request.subpath.empty() || lstat(request.source.c_str(), &wanted) != 0 ||
+      (S_ISDIR(wanted.st_mode) &&
+       lstat((request.source + "/" + request.subpath).c_str(), &wanted) != 0))
+    return false;
+  const PlaceInVolume place = volume.Find(request.subpath);
+  struct stat now{};
+  return fstatat(place.folder.get(), place.name.c_str(), &now, AT_SYMLINK_NOFOLLOW) != 0 ||
+         (now.st_mode & S_IFMT) != (wanted.st_mode & S_IFMT);
+}
+
+// A withheld file is shown as changed since its delivery, so that swarmctl sees a conflict.
+CopiedFiles DeliveredFilesOf(DeliveryRecord record) {
+  for (CopiedFile& file : record.files) {
+    if (std::ranges::contains(record.withheld, file.path)) file.content = "withheld";
+  }
+  return std::move(record.files);
+}
+
 }  // namespace
 
 void Deliver(const std::string& parent, const helper::Deliver& request) {
@@ -326,9 +456,11 @@ void Deliver(const std::string& parent, const helper::Deliver& request) {
   if (!lock || flock(lock.get(), LOCK_EX) != 0) Fail(errno, "lock " + parent);
   const CopiedVolume volume(request.folder);
   DeliveryRecord record = volume.ReadRecord();
-  if (!std::ranges::contains(record.deliveries,
-                             DeliveryRecord::Last{request.service, request.copy}))
+  if (record.files.empty() && CountEntriesAt(AT_FDCWD, request.source) == 0U) {
+    Deliverer::AdoptOwner(volume, request.source);
+  } else if (IsDeliveryDue(request, volume, record)) {
     Deliverer(parent, request, volume).Run(std::move(record));
+  }
   if (!request.subpath.empty()) LinkFile(volume, request.subpath, PathOfLink(parent, request.link));
 }
 
@@ -342,7 +474,8 @@ void PrintCopied(const std::string& folder) {
   const std::string input = base::ReadAll(0);
   const auto paths = Decoded<std::vector<std::string>>(input);
   if (!input.empty() && !paths) Exit(Code::kInvalidArgument, "the list of paths is malformed");
-  (void)base::WriteAll(1, Encoded(paths ? volume.Describe(*paths) : volume.ReadRecord().files));
+  (void)base::WriteAll(
+      1, Encoded(paths ? volume.Describe(*paths) : DeliveredFilesOf(volume.ReadRecord())));
 }
 
 }  // namespace swarm::volumes::program

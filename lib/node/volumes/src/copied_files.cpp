@@ -12,6 +12,20 @@
 #include "images/sha256.h"
 
 namespace swarm::volumes {
+namespace {
+
+// Returns the folder at or above `path` that the project turns into a file or a link, or "".
+std::string ReplacedFolderAround(const FileChanges& changes, std::string path) {
+  for (; !path.empty(); path = FolderOf(path)) {
+    const auto found = changes.find(path);
+    if (found == changes.end() || !found->second.before.is_folder()) break;
+    const CopiedFile& after = found->second.after;
+    if (after.exists()) return after.is_folder() ? "" : path;
+  }
+  return "";
+}
+
+}  // namespace
 
 std::optional<CopiedFile> DescribeFile(int folder, const std::string& name, std::string path,
                                        const std::function<void(std::string_view)>& each_block) {
@@ -63,7 +77,11 @@ std::string FolderOf(const std::string& path) {
 
 std::vector<std::string> PathsToCompare(const FileChanges& changes) {
   std::set<std::string> paths;
-  for (const auto& [path, change] : changes) paths.insert({path, FolderOf(path)});
+  for (const auto& [path, change] : changes) {
+    paths.insert({path, FolderOf(path)});
+    // The content of "folder/" is the number of the folder's entries.
+    if (!ReplacedFolderAround(changes, path).empty()) paths.insert(path + "/");
+  }
   paths.erase("");
   return {paths.begin(), paths.end()};
 }
@@ -81,6 +99,18 @@ std::vector<std::string> ConflictsOf(const FileChanges& changes, const CopiedFil
         outer != changes.end() && !outer->second.before.is_folder() && !out.contains(folder);
     const bool has_place = folder.empty() || by_path[folder].is_folder() || gets_folder;
     if (!now.HasContentOf(change.before) || !has_place) out.insert(path);
+  }
+  // A folder cannot make way while it has files of a task.
+  std::map<std::string, std::size_t> known_entries;
+  for (const auto& [path, change] : changes) {
+    if (by_path[path].exists()) ++known_entries[FolderOf(path)];
+  }
+  for (const auto& [path, change] : changes) {
+    const std::string folder = ReplacedFolderAround(changes, path);
+    if (folder.empty()) continue;
+    const CopiedFile& entries = by_path[path + "/"];
+    if (entries.exists() && entries.content != std::to_string(known_entries[path]))
+      out.insert(folder);
   }
   return {out.begin(), out.end()};
 }

@@ -459,6 +459,29 @@ TEST_F(ProjectMountsTest, AVolumeThatBeganEmptyNeverGetsALaptopsData) {
   EXPECT_EQ(CopyAt("/data"), "");
 }
 
+TEST_F(ProjectMountsTest, ANewVolumeGetsTheModeOfAnEmptyFolder) {
+  AllowImages();
+  Write("laptop/data/.gitkeep");
+  std::filesystem::permissions(At("laptop/data"), std::filesystem::perms::all);
+  const MountReport report = Deploy("laptop", data_);
+  EXPECT_EQ(report.uploads.size(), 1U);
+  EXPECT_THAT(report.deliveries, IsEmpty());
+  EXPECT_NE(CopyAt("/data"), "");
+}
+
+TEST(DeliveryTest, AFolderWithFilesOfATaskCannotBecomeALink) {
+  const volumes::CopiedFiles before = {{"d", S_IFDIR | 0755, ""}, {"d/e", S_IFDIR | 0755, ""}};
+  const auto changes = volumes::ChangesBetween(before, {{"d", S_IFLNK | 0777, "other"}});
+  EXPECT_THAT(volumes::PathsToCompare(changes), testing::ElementsAre("d", "d/", "d/e", "d/e/"));
+  const auto conflicts = [&](const char* in_d, const char* in_e) {
+    return volumes::ConflictsOf(
+        changes, {before[0], before[1], {"d/", S_IFDIR, in_d}, {"d/e/", S_IFDIR, in_e}});
+  };
+  EXPECT_THAT(conflicts("1", "0"), IsEmpty());
+  EXPECT_THAT(conflicts("2", "0"), testing::ElementsAre("d"));
+  EXPECT_THAT(conflicts("1", "1"), testing::ElementsAre("d"));
+}
+
 TEST(DeliveryTest, OnlyDifferentChangesOfOneFileConflict) {
   using volumes::CopiedFile;
   const auto file = [](const char* content, std::uint32_t mode = 0644, const char* path = "d/f") {
