@@ -362,6 +362,7 @@ TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
     release.set_stack("s");
     pb::ServiceSpec& spec = *(*release.mutable_services())["s_db"].mutable_spec();
     spec.mutable_annotations()->set_name("s_db");
+    model::SetStack("s", spec.mutable_annotations()->mutable_labels());
     pb::Mount& mount = *spec.mutable_task()->mutable_container()->add_mounts();
     mount.set_type(pb::Mount::VOLUME);
     mount.set_source(volume);

@@ -279,14 +279,18 @@ class Deliverer {
     staged_[file.path] = name;
     if (S_ISLNK(file.mode))
       return Require(symlinkat(file.content.c_str(), work_.get(), name.c_str()) == 0, file.path);
-    const base::Fd from(open(SourceOf(file.path).c_str(), O_RDONLY | O_NOFOLLOW));
     const base::Fd to(openat(work_.get(), name.c_str(), O_WRONLY | O_CREAT | O_EXCL, 0600));
-    Require(from && to, file.path);
-    for (ssize_t sent = 1; sent > 0;)
-      Require((sent = sendfile(to.get(), from.get(), nullptr, 1 << 30)) >= 0, file.path);
+    Fill(to, file.path);
     SetOwnerAndMode(to.get(), SourceOf(file.path));
-    const timespec times[] = {{0, UTIME_OMIT}, StatusOf(SourceOf(file.path)).st_mtim};
-    Require(futimens(to.get(), times) == 0, file.path);
+  }
+
+  void Fill(const base::Fd& to, const std::string& path) const {
+    const base::Fd from(open(SourceOf(path).c_str(), O_RDONLY | O_NOFOLLOW));
+    Require(from && to, path);
+    for (ssize_t sent = 1; sent > 0;)
+      Require((sent = sendfile(to.get(), from.get(), nullptr, 1 << 30)) >= 0, path);
+    const timespec times[] = {{0, UTIME_OMIT}, StatusOf(SourceOf(path)).st_mtim};
+    Require(futimens(to.get(), times) == 0, path);
   }
 
   // Staging may take minutes, during which other tasks keep writing.
@@ -325,6 +329,14 @@ class Deliverer {
             file.path);
   }
 
+  // Running tasks have a single file's inode mounted, and would go on writing to a replaced one.
+  void Overwrite(const PlaceInVolume& place, const CopiedFile& file) const {
+    const base::Fd to(openat(place.folder.get(), place.name.c_str(),
+                             O_WRONLY | O_TRUNC | O_NOFOLLOW | O_NONBLOCK));
+    Fill(to, file.path);
+    Require(fchmod(to.get(), file.mode & 07777) == 0 && fsync(to.get()) == 0, file.path);
+  }
+
   // Returns false if something that a task has made is in the way.
   bool Put(const FileChange& change) const {
     const CopiedFile& file = change.after;
@@ -335,6 +347,10 @@ class Deliverer {
     if (const auto staged = staged_.find(file.path); staged != staged_.end()) {
       FollowOwner(place, file, work_.get(), staged->second);
       if (HasChangedSinceComparison(place, file.path)) return false;
+      if (is_file_ && S_ISREG(present_.at(file.path).mode)) {
+        Overwrite(place, file);
+        return true;
+      }
       const unsigned flags = present_.at(file.path).exists() ? 0 : RENAME_NOREPLACE;
       if (renameat2(work_.get(), staged->second.c_str(), place.folder.get(), name, flags) == 0)
         return true;
