@@ -135,7 +135,8 @@ services:
 secrets: {k: {file: k}, z: {file: z}, unused: {file: z}}
 configs: {c: {file: k}}
 )");
-  const Words docker = command + Words{"--detach"};
+  Words docker = command + Words{"--detach"};
+  std::erase(docker, "--wait=false");
   const auto task = [this] {
     return manager_.GoodCtl({"service", "inspect", "s_web", "--format", "{{json .spec.task}}"});
   };
