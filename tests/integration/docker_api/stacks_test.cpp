@@ -139,10 +139,11 @@ TEST_F(StacksTest, DockersClientDeploysChangedSecrets) {
   manager_.GoodCtl({"stack", "rollback", "shop", "2", "--wait"});
   EXPECT_EQ(Services()["shop_db"]["task"]["container"]["secrets"][0]["secret_name"], second);
   EXPECT_EQ(deploy("first"), "shop_pw");
-  // Both clients produce the same spec.
-  EXPECT_THAT(manager_.GoodCtl({"stack", "deploy", "-d", "--resolve-image=never", "-c",
-                                folder / "compose.yaml", "shop"}),
-              HasSubstr("service shop_db unchanged"));
+  // Both clients produce the same tasks. swarmctl only adds labels to the service.
+  const Json task = Services()["shop_db"]["task"];
+  manager_.GoodCtl(
+      {"stack", "deploy", "-d", "--resolve-image=never", "-c", folder / "compose.yaml", "shop"});
+  EXPECT_EQ(Services()["shop_db"]["task"], task);
   manager_.GoodDocker({"stack", "rm", "shop"});
   EXPECT_THAT(manager_.GoodCtl({"secret", "ls", "-q"}), testing::IsEmpty());
   EXPECT_THAT(manager_.Ctl({"stack", "history", "shop"}).err, HasSubstr("no stack named shop"));

@@ -202,6 +202,9 @@ TEST(StackConvertTest, BothClientsWriteTheSameServices) {
   const nlohmann::json ours = written();
   node.GoodDocker({"stack", "deploy", "--resolve-image", "never", "-c", file, "s"});
   EXPECT_EQ(nlohmann::json::diff(ours, written()), nlohmann::json::array());
+  // Docker's client has dropped the labels of swarmctl, and their return changes nothing else.
+  node.GoodCtl(deploy);
+  EXPECT_EQ(nlohmann::json::diff(ours, written()), nlohmann::json::array());
   EXPECT_THAT(node.GoodCtl(deploy),
               testing::AllOf(HasSubstr("s_plain unchanged"), HasSubstr("s_full unchanged")));
 }

@@ -147,8 +147,15 @@ configs: {c: {file: k}}
     WriteText(folder_ / "k", content);
     docker_leads = !docker_leads;
     if (docker_leads) manager_.GoodDocker(docker);
-    EXPECT_THAT(manager_.GoodCtl(command), HasSubstr(docker_leads ? "unchanged" : "updated"));
+    const std::string before = task();
+    // swarmctl adds its labels to a service of Docker's client, but no secret or config.
+    const std::string objects = Objects();
+    EXPECT_THAT(manager_.GoodCtl(command), HasSubstr("service s_web updated"));
     const std::string deployed = task();
+    EXPECT_EQ(deployed == before, docker_leads) << before << deployed;
+    if (docker_leads) {
+      EXPECT_EQ(Objects(), objects);
+    }
     manager_.GoodDocker(docker);
     EXPECT_EQ(task(), deployed);
     EXPECT_THAT(Objects(), HasSubstr("s_unused"));
