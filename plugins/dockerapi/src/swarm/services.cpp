@@ -119,9 +119,17 @@ AsyncResponse CreateService(Api& api, const Call& call) {
 }
 
 // Redeploying a stack sends every service, and updating an unchanged job would run it again.
-bool IsUnchangedJob(const pb::ServiceSpec& wanted, const pb::ServiceSpec& stored) {
-  return model::Of(wanted).IsJob() &&
-         google::protobuf::util::MessageDifferencer::Equivalent(wanted, stored);
+bool IsUnchangedJob(const pb::ServiceSpec& wanted, pb::ServiceSpec stored) {
+  const model::Service job = model::Of(wanted);
+  if (!job.IsJob()) return false;
+  // swarmctl adds these labels to what the file says, so their absence is no change of the file.
+  if (model::Of(stored).Has(option::kDefinedIn) && !job.Has(option::kDefinedIn)) {
+    option::Labels* labels = stored.mutable_annotations()->mutable_labels();
+    option::kDefinedIn.Erase(labels);
+    option::kProjectName.Erase(labels);
+    if (!job.Has(option::kMayStartUnhealthy)) option::kMayStartUnhealthy.Erase(labels);
+  }
+  return google::protobuf::util::MessageDifferencer::Equivalent(wanted, stored);
 }
 
 // Under Swarm, a forced update resolves a tag again, and Docker's client has no other way to ask
