@@ -37,8 +37,8 @@ swarm_add_namespace_test(docker_compose_update_test lifecycle_test.py tools Dock
 swarm_add_namespace_test(docker_compose_failure_test lifecycle_test.py tools DockerFailureTest)
 
 # Fixed addresses, changed and shared networks, and what Docker's socket shows of a stack.
-swarm_add_namespace_test(compose_networks_test networks_test.py integration NetworksTest)
-swarm_add_namespace_test(docker_compose_networks_test networks_test.py tools DockerNetworksTest)
+swarm_add_namespace_test(stack_networks_test networks_test.py integration NetworksTest)
+swarm_add_namespace_test(docker_stack_networks_test networks_test.py tools DockerNetworksTest)
 swarm_add_namespace_test(compose_traefik_test networks_test.py tools TraefikTest)
 swarm_add_namespace_test(docker_compose_traefik_test networks_test.py tools DockerTraefikTest)
 swarm_add_namespace_test(shared_network_test networks_test.py tools SharedNetworkTest)
