@@ -306,6 +306,18 @@ TEST_F(ArgumentsTest, UpdatesANodeByEachFlag) {
                   .err.starts_with("Error: there is no label x to remove\n"));
 }
 
+TEST_F(ArgumentsTest, ReadsANodeAgainIfItChangesDuringAnUpdate) {
+  Answer("GetNode", Make<pb::GetNodeResponse>(R"(node { id: "n" })"));
+  manager_->answers["UpdateNode"] = [refused = false](const Payload&) mutable -> Result<Payload> {
+    if (refused) return Payload::Of(pb::UpdateNodeResponse());
+    refused = true;
+    return Status(Code::kUnknown, "update out of sequence", Cause::kSequenceConflict);
+  };
+  const Outcome outcome = Run({"node", "update", "n", "--label-add", "a=b"});
+  EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+  EXPECT_EQ(manager_->calls["UpdateNode"], 2);
+}
+
 TEST_F(ArgumentsTest, SaysHowToRemoveANodeThatIsUp) {
   Answer("GetNode", Make<pb::GetNodeResponse>(R"(node { id: "n" })"));
   Refuse("RemoveNode", {Code::kFailedPrecondition, "node n is not down and can't be removed"});

@@ -296,10 +296,7 @@ Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
   });
 }
 
-Status UpdateNode(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string text,
-      run.OneArgument("node ID missing", "update command takes exactly 1 argument"));
+Status ApplyFlagsToNode(Invocation& run, const std::string& text) {
   SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, text));
   pb::NodeSpec spec = node.spec();
   if (run.flags.Given("availability")) {
@@ -347,6 +344,13 @@ Status UpdateNode(Invocation& run) {
     WarnOfWaitingProjects(run, node);
   }
   return Status::Ok();
+}
+
+Status UpdateNode(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string text,
+      run.OneArgument("node ID missing", "update command takes exactly 1 argument"));
+  return WithNewestVersion([&] { return ApplyFlagsToNode(run, text); });
 }
 
 Status RemoveNode(Invocation& run) {
