@@ -60,7 +60,7 @@ std::string ConflictText(const PlannedDelivery& delivery, std::vector<std::strin
   const std::size_t more = paths.size() - std::min(paths.size(), kMostShown);
   paths.resize(paths.size() - more);
   for (std::string& path : paths)
-    path = delivery.is_file ? delivery.path : delivery.path + "/" + path;
+    path = delivery.is_file ? delivery.path : fmt::format("{}/{}", delivery.path, path);
   return fmt::format(
       "both the project and a task have changed {}{}; make the two versions equal with `swarmctl "
       "cp`, in either direction, delete the task's files from a folder that the project replaces, "
@@ -120,7 +120,8 @@ Status LoadCopies(Invocation& run, const MountReport& report) {
   for (const auto& [path, copy] : report.uploads) {
     const auto loaded = LoadImages(run, copy.archive.get(), "the packed " + path, copy.name);
     if (!loaded.ok()) return loaded.status().WithContext("cannot copy " + Escaped(path));
-    for (const std::string& warning : loaded->warnings()) run.Warn(path + ": " + warning);
+    for (const std::string& warning : loaded->warnings())
+      run.Warn(fmt::format("{}: {}", path, warning));
   }
   return Status::Ok();
 }

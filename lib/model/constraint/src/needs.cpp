@@ -1,5 +1,7 @@
 #include "constraint/needs.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -43,8 +45,8 @@ std::string AdviceForFeatures(const std::vector<model::Feature>& features,
     const std::string name = ShownName(key.empty() ? feature.label : key);
     const std::string able = base::Join(base::Split(feature.option->executors, ' '), " or ");
     if (!named_executor.empty() && !feature.option->WorksWith(named_executor)) {
-      return "an executor that supports " + name + " (use " + able + " in place of " +
-             ShownName(named_executor) + ", or remove " + name + ")";
+      return fmt::format("an executor that supports {0} (use {1} in place of {2}, or remove {0})",
+                         name, able, ShownName(named_executor));
     }
     if (executors.empty() && able != "any") executors = able;
     if (names.size() < kMostShown && !std::ranges::contains(names, name)) names.push_back(name);

@@ -1,5 +1,6 @@
 // Tests how a deployment adapts bind mounts. The projects are in real folders, and the cluster is
 // only a MountFacts value.
+#include <fmt/core.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -86,7 +87,7 @@ class ProjectMountsTest : public testing::Test {
     if (!report.errors.empty()) return report;
     StoreServices();
     for (const auto& [path, copy] : report.uploads) {
-      const auto content = ReadCopy(At(folder + "/" + path), path, {});
+      const auto content = ReadCopy(At(fmt::format("{}/{}", folder, path)), path, {});
       (*facts_.copies)[rollout::DigestIn(copy.reference)] = content->digest;
     }
     return report;

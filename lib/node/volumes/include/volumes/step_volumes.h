@@ -2,6 +2,8 @@
 // Threading: [any]; pure functions.
 #pragma once
 
+#include <fmt/core.h>
+
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,11 +40,11 @@ inline Status CheckStepKeepsItsWrites(const pb::Task& task,
   for (const std::string& written : image_volumes) {
     const std::string path = model::CleanPath(written);
     if (model::Of(task).MountAt(path)) continue;
-    return {Code::kFailedPrecondition,
-            "what pre_start writes to the image's VOLUME " + path +
-                " would be lost; mount a named volume there, or give each step its own with "
-                "`volumes: [" +
-                path + "]`"};
+    return {
+        Code::kFailedPrecondition,
+        fmt::format("what pre_start writes to the image's VOLUME {0} would be lost; mount a named "
+                    "volume there, or give each step its own with `volumes: [{0}]`",
+                    path)};
   }
   return {};
 }
