@@ -34,7 +34,7 @@ YAML::Node Child(const YAML::Node& map, const char* key) {
 }
 
 template <class T>
-T ValueAt(const YAML::Node& map, const char* key, T otherwise = {}) {
+T ValueAt(const YAML::Node& map, const char* key, const T& otherwise = {}) {
   const YAML::Node value = Child(map, key);
   return value.IsNull() ? otherwise : value.as<T>();
 }
