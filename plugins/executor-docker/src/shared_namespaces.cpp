@@ -89,7 +89,7 @@ Async<Status> Core::AddSharedNamespaces(const pb::Task& task, const CreateContex
     source.set_id(network->task_id);
     source.set_node_id(task.node_id());
     from = parts_.machine.payloads->FolderOf(source);
-    if (access((from + "/hosts").c_str(), F_OK) != 0) from.clear();
+    if (::access((from + "/hosts").c_str(), F_OK) != 0) from.clear();
   }
   if (from.empty() && !HasOwnNameFiles(task)) co_return Status();
   if (!network && !(*body)["HostConfig"].contains("UTSMode"))
