@@ -147,7 +147,7 @@ TEST(SelinuxTest, RelabelingFollowsNoLink) {
            text == label;
   };
   ASSERT_EQ(Relabel(folder.path() + "/data", label), "");
-  if (!has_label("/data")) GTEST_SKIP() << "this file system keeps no labels";
+  EXPECT_TRUE(has_label("/data"));
   EXPECT_TRUE(has_label("/data/deep/file"));
   EXPECT_FALSE(has_label("/outside") || has_label("/outside/file"));
 }
