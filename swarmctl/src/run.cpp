@@ -34,26 +34,6 @@ std::size_t WidthOf(const std::function<int()>& columns) {
   return columns ? static_cast<std::size_t>(columns()) : 0;
 }
 
-// Without the described commands, whose descriptors take time to build.
-Command CompiledCommands(const std::string& program) {
-  Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
-  Command root{program, {}, "", "Deploy and manage containers on a cluster", {}, {help}, nullptr};
-  root.about =
-      "To get started:\n"
-      "  swarmctl init ssh://root@m1        # create a cluster on the machine m1\n"
-      "  swarmctl stack deploy shop         # deploy compose.yaml as the stack shop\n"
-      "  swarmctl status                    # see whether anything is wrong";
-  root.sections = {
-      {"Application Commands",
-       {"stack", "service", "task", "image", "volume", "network", "secret", "config"}},
-      {"Troubleshooting Commands",
-       {"status", "top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
-      {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
-      {"Machine Commands", {"init", "join", "leave", "unlock", "ready", "plugin"}}};
-  AddRegisteredCommands(root);
-  return root;
-}
-
 std::string Explained(const Status& status, const std::string& socket) {
   const auto remote = RemoteErrorText(status, socket);
   return remote ? *remote : ErrorText(status, socket);
@@ -73,6 +53,7 @@ class Session {
     if (arguments_.size() == 1 && arguments_[0] == "--version") arguments_ = {"version"};
     const Status looked_up = AddDescribedCommands();
     if (looked_up.code() == Code::kUnavailable) return Fail(looked_up.message(), false);
+    const std::size_t leading = WordsBeforeChild();
     path_ = FindCommand(root_, arguments_, global_);
     const bool only_help = path_.size() > 1 && path_[1]->name == "help";
     if (only_help) path_ = FindCommand(root_, arguments_, global_);
@@ -83,10 +64,9 @@ class Session {
     }
     if (only_help) return Help();
     std::vector<FlagSpec> specs = global_;
-    specs.insert(specs.end(), path_.back()->flags.begin(), path_.back()->flags.end());
     specs.push_back({"help", 'h', FlagKind::kBool, "", ""});
     Flags flags(std::move(specs));
-    const Status bad = flags.Parse(arguments_, path_.back()->words_before_command);
+    const Status bad = ParseFlags(leading, &flags);
     if (!bad.ok()) return Fail(bad.message(), true);
     if (flags.Given("help") && flags.Bool("help")) return Help();
     if (!path_.back()->run) return Help();
@@ -103,6 +83,28 @@ class Session {
   }
 
  private:
+  // Counts the arguments that precede the child of a top-level group, apart from the group's name.
+  std::size_t WordsBeforeChild() const {
+    std::vector<std::string> words = arguments_;
+    const auto first = FirstWord(root_, words, global_);
+    const Command* group = first == words.end() ? nullptr : Child(root_, *first);
+    if (group == nullptr) return 0;
+    words.erase(first);
+    return static_cast<std::size_t>(FirstWord(*group, words, global_) - words.cbegin());
+  }
+
+  Status ParseFlags(std::size_t leading, Flags* flags) {
+    if (path_.size() > 2 && !path_[1]->flags.empty()) {
+      const auto end = arguments_.begin() + static_cast<std::ptrdiff_t>(leading);
+      std::vector<std::string> before(arguments_.begin(), end);
+      arguments_.erase(arguments_.begin(), end);
+      flags->Shadow(path_[1]->flags);
+      SWARM_RETURN_IF_ERROR(flags->Parse(before));
+    }
+    flags->Shadow(path_.back()->flags);
+    return flags->Parse(arguments_, path_.back()->words_before_command);
+  }
+
   Outcome Help() const {
     const std::string text = HelpText(path_, global_) + (path_.size() == 1 ? kAboutConnecting : "");
     return {0, WrappedHelp(text, WidthOf(environment_.output_columns)), warnings_};
@@ -239,7 +241,8 @@ class Session {
     std::string err =
         WrappedError("Error: " + Escaped(text, "\n\t") + "\n", WidthOf(environment_.columns));
     if (usage) err += UsageHint(path_);
-    return {kFailure, "", std::move(err)};
+    return {path_.size() > 1 ? path_[1]->failure_code.value_or(kFailure) : kFailure, "",
+            std::move(err)};
   }
 
   ClientOptions Options(const Flags& flags) const {
@@ -348,6 +351,25 @@ std::vector<FlagSpec> GlobalFlags(const Environment& environment) {
   out[1].completes = Completes::kFiles;
   out[1].may_be_empty = true;
   return out;
+}
+
+Command CompiledCommands(const std::string& program) {
+  Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
+  Command root{program, {}, "", "Deploy and manage containers on a cluster", {}, {help}, nullptr};
+  root.about =
+      "To get started:\n"
+      "  swarmctl init ssh://root@m1        # create a cluster on the machine m1\n"
+      "  swarmctl compose up -d             # deploy the project in this folder\n"
+      "  swarmctl status                    # see whether anything is wrong";
+  root.sections = {
+      {"Application Commands",
+       {"compose", "stack", "service", "task", "image", "volume", "network", "secret", "config"}},
+      {"Troubleshooting Commands",
+       {"status", "top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
+      {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
+      {"Machine Commands", {"init", "join", "leave", "unlock", "ready", "plugin"}}};
+  AddRegisteredCommands(root);
+  return root;
 }
 
 Command RootCommand(const std::string& program) {

@@ -17,6 +17,8 @@ struct Outcome {
 
 inline constexpr int kFailure = 255;
 
+// Without the described commands, whose descriptors take time to build.
+Command CompiledCommands(const std::string& program);
 // Returns all commands that swarmctl knows without a cluster. `program` is the root's name.
 Command RootCommand(const std::string& program);
 

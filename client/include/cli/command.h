@@ -76,6 +76,7 @@ struct Command {
   std::vector<std::string> aliases;
   std::string arguments;  // as the usage line shows them
   std::string summary;
+  // The flags of a top-level group stand before the name of its child, whose own flags hide them.
   std::vector<FlagSpec> flags;
   std::vector<Command> children;
   std::function<Status(Invocation&)> run;     // null: a group
@@ -90,6 +91,8 @@ struct Command {
   std::function<std::vector<std::string>(Invocation&)> list_arguments = nullptr;
   // Set if the group has more children, which described::AddShippedCommands adds.
   std::optional<DescribedChildren> described = {};
+  // For a top-level group: the exit code with which its commands fail, if not the usual one.
+  std::optional<int> failure_code = {};
 };
 
 // By name or alias. Null if there is none.

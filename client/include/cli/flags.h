@@ -58,6 +58,9 @@ struct FlagSpec {
   // An empty value clears what the flag sets. Without this it is an error, but for kTexts and
   // kPairs.
   bool may_be_empty = false;
+  // The name by which code asks for the value, if that is not `name`. So two commands can spell one
+  // flag differently, and a command's own flag can have the name of a global flag.
+  std::string key = {};
 };
 
 // Sets `may_be_empty` of the named flags.
@@ -72,6 +75,11 @@ class Flags {
   // Takes the flags out of `arguments` and leaves what is no flag; also everything behind the first
   // `words` words and one more.
   Status Parse(std::vector<std::string>& arguments, std::size_t words = kAnyNumber);
+
+  // Adds flags, which hide the present flags of the same name or letter from later calls of Parse.
+  void Shadow(const std::vector<FlagSpec>& specs);
+  // Takes over the values that `other` has for these flags.
+  void Inherit(const Flags& other, const std::vector<FlagSpec>& specs);
 
   // Gives a flag the value that a context has for it.
   Status Imply(const std::string& name, const std::string& value) {

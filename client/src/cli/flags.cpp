@@ -84,6 +84,8 @@ Status CheckValueNotBlank(const FlagSpec& spec, const std::string& text,
   return Status::Ok();
 }
 
+const std::string& KeyOf(const FlagSpec& spec) { return spec.key.empty() ? spec.name : spec.key; }
+
 }  // namespace
 
 void AllowEmpty(std::initializer_list<std::string_view> names, std::vector<FlagSpec>* specs) {
@@ -104,6 +106,19 @@ Status CheckText(const std::string& text) {
 }
 
 Flags::Flags(std::vector<FlagSpec> specs) : specs_(std::move(specs)) {}
+
+void Flags::Shadow(const std::vector<FlagSpec>& specs) {
+  specs_.insert_range(specs_.begin(), specs);
+}
+
+void Flags::Inherit(const Flags& other, const std::vector<FlagSpec>& specs) {
+  for (const FlagSpec& spec : specs) {
+    const auto found = other.given_.find(KeyOf(spec));
+    if (found == other.given_.end()) continue;
+    given_.insert(*found);
+    if (other.implied_.contains(found->first)) implied_.insert(found->first);
+  }
+}
 
 const FlagSpec* Flags::Find(std::string_view name) const {
   const auto found = std::find_if(specs_.begin(), specs_.end(), [name](const FlagSpec& s) {
@@ -156,7 +171,7 @@ Status Flags::Set(const FlagSpec& spec, const std::string& text) {
       const auto parsed = ParseList(spec.kind, text);
       status = parsed.ok() ? CheckValueNotBlank(spec, text, *parsed) : parsed.status();
       if (status.ok()) {
-        value.list = std::move(given_[spec.name].list);
+        value.list = std::move(given_[KeyOf(spec)].list);
         value.list.insert(value.list.end(), parsed->begin(), parsed->end());
       }
       break;
@@ -166,7 +181,7 @@ Status Flags::Set(const FlagSpec& spec, const std::string& text) {
     return Bad("invalid argument " + gotext::Quote(text) + " for " +
                gotext::Quote(Spellings(spec)) + " flag: " + status.message());
   }
-  given_[spec.name] = std::move(value);
+  given_[KeyOf(spec)] = std::move(value);
   return Status::Ok();
 }
 
@@ -231,8 +246,8 @@ bool Flags::Bool(std::string_view name) const { return Int(name) != 0; }
 std::string Flags::String(std::string_view name) const {
   const auto found = given_.find(name);
   if (found != given_.end()) return found->second.text;
-  const FlagSpec* spec = Find(name);
-  return spec ? spec->default_text : std::string();
+  const auto spec = std::ranges::find(specs_, name, KeyOf);
+  return spec == specs_.end() ? std::string() : spec->default_text;
 }
 
 std::vector<std::string> Flags::Strings(std::string_view name) const {

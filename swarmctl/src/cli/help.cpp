@@ -72,7 +72,6 @@ std::vector<std::string> Equivalents(const std::vector<const Command*>& path,
                                      std::string_view word) {
   static const std::map<std::string_view, std::vector<std::string>> kEquivalents = {
       {"apply", {"stack deploy"}},
-      {"compose", {"stack"}},
       {"delete", {"stack remove", "service remove"}},
       {"down", {"stack remove"}},
       {"up", {"stack deploy"}},

@@ -13,7 +13,7 @@ namespace swarm::ctl {
 // The flags that SourcesOf reads.
 std::vector<FlagSpec> ComposeFileFlags();
 // Returns the Compose files, variable files and profiles that the flags select. The result keeps a
-// reference to `run`, and its `name` is empty.
+// reference to `run`. Its `name` is empty unless `swarmctl compose` was given one.
 compose::Sources SourcesOf(Invocation& run);
 // Converts the project, and prints its warnings.
 Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project);

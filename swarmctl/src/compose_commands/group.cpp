@@ -1,0 +1,67 @@
+#include "compose_commands/group.h"
+
+#include <utility>
+
+#include "run.h"
+#include "swarm/check.h"
+
+namespace swarm::ctl {
+namespace {
+
+// The flags that SourcesOf reads.
+std::vector<FlagSpec> ProjectFlags() {
+  return {{.name = "file",
+           .shorthand = 'f',
+           .kind = FlagKind::kRepeated,
+           .default_text = "",
+           .help = "Compose files; later files override earlier ones (- for standard input)",
+           .completes = Completes::kFiles,
+           .key = "compose-file"},
+          {"project-name", 'p', FlagKind::kString, "", "Name of the project, and of its stack"},
+          {.name = "env-file",
+           .kind = FlagKind::kRepeated,
+           .default_text = "",
+           .help = "Files with variables for the Compose files, instead of .env",
+           .completes = Completes::kFiles},
+          {"profile", 0, FlagKind::kRepeated, "", "Also include the services of this profile"}};
+}
+
+Command ComposeGroup() {
+  Command group{"compose", {}, "", "Run the commands of Docker Compose on the cluster", {}, {}, {}};
+  group.about = "Replace `docker compose` by `swarmctl compose`. The project becomes a stack.";
+  group.flags = ProjectFlags();
+  group.failure_code = 1;
+  return group;
+}
+
+const RegisteredCommand kComposeGroup(ComposeGroup);
+
+}  // namespace
+
+Status RunAs(Invocation& run, const std::vector<std::string>& command,
+             std::vector<std::string> words) {
+  const Command root = CompiledCommands(run.environment.program);
+  const Command* target = &root;
+  for (const std::string& name : command) {
+    target = Child(*target, name);
+    SWARM_CHECK(target != nullptr, "a command is translated to one that exists");
+  }
+  std::vector<FlagSpec> inherited = GlobalFlags(run.environment);
+  inherited.append_range(ProjectFlags());
+  Flags flags(inherited);
+  flags.Inherit(run.flags, inherited);
+  flags.Shadow(target->flags);
+  SWARM_RETURN_IF_ERROR(flags.Parse(words, target->words_before_command));
+
+  Invocation inner(run.client, run.environment, std::move(flags), std::move(words));
+  inner.out = std::exchange(run.out, {});
+  inner.err = std::exchange(run.err, {});
+  const Status status = target->run(inner);
+  run.out = std::move(inner.out);
+  run.err = std::move(inner.err);
+  run.complaints.append_range(std::move(inner.complaints));
+  run.exit_code = inner.exit_code;
+  return status;
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,69 @@
+#include "compose_commands/selection.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "convert/stack.h"
+#include "model/service.h"
+#include "model/stack.h"
+#include "stacks/cluster_state.h"
+#include "stacks/stack_commands.h"
+
+namespace swarm::ctl {
+namespace {
+
+// As in Compose, a name without a file makes the files needless.
+Result<Selection> ReadFiles(Invocation& run) {
+  const compose::Sources sources = SourcesOf(run);
+  Selection out;
+  out.stack = sources.name;
+  if (!sources.name.empty() && sources.files.empty()) return out;
+  auto project = compose::ReadProject(sources);
+  if (project.ok()) {
+    out.stack = project->name;
+    out.project = std::move(*project);
+    return out;
+  }
+  out.stack = sources.environment("COMPOSE_PROJECT_NAME").value_or("");
+  if (!out.stack.empty()) return out;
+  if (project.status().code() != Code::kNotFound)
+    return project.status().WithMessage(Escaped(project.status().message()));
+  return Status(
+      Code::kNotFound,
+      "no configuration file provided: not found\n"
+      "hint: go to the project's folder, or name its file with -f or the project with -p");
+}
+
+}  // namespace
+
+std::string ServiceKey(const pb::Service& service) {
+  const std::string prefix = convert::ServiceName(model::StackOf(service), "");
+  const std::string& name = NameOf(service);
+  return name.starts_with(prefix) ? name.substr(prefix.size()) : name;
+}
+
+Result<Selection> SelectServices(Invocation& run, const std::vector<std::string>& keys) {
+  SWARM_ASSIGN_OR_RETURN(Selection out, ReadFiles(run));
+  SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, out.stack));
+  const auto is_known = [&](const std::string& key) {
+    return out.project ? out.project->origins.services.contains(key)
+                       : std::ranges::contains(stored.services(), key, ServiceKey);
+  };
+  for (const std::string& key : keys) {
+    if (!is_known(key)) return Status(Code::kNotFound, "no such service: " + Escaped(key));
+  }
+  const auto active = out.project ? convert::ServiceNames(*out.project) : std::set<std::string>();
+  for (const pb::Service& service : stored.services()) {
+    if (model::Of(service).IsOneOff()) continue;
+    const bool is_active = !out.project || active.contains(NameOf(service));
+    if (keys.empty() ? is_active : std::ranges::contains(keys, ServiceKey(service))) {
+      out.services.push_back(service);
+    } else if (!is_active && !is_known(ServiceKey(service))) {
+      out.orphans.push_back(service);
+    }
+  }
+  return out;
+}
+
+}  // namespace swarm::ctl
