@@ -40,7 +40,14 @@ enum class Completes : unsigned char {
   kConfigs,
   kClusterVolumes,
   kLocalVolumes,
-  kVolumes,  // both kinds
+  kVolumes,          // both kinds
+  kProjectServices,  // as the project's Compose files name them
+  kStacks,
+  kReleases,  // of the stack in the first argument, or else of the project
+  kContexts,
+  kGrants,
+  kDomains,
+  kImages,
   kRoles,
   kFiles,
 };

@@ -81,8 +81,7 @@ Candidates Objects(Client& client, Completes kind) {
           client, pb::Control::kListVolumes, [](const auto& r) { return r.volumes(); }, named);
     case Completes::kRoles:
       return {{"manager", ""}, {"worker", ""}};
-    case Completes::kNothing:
-    case Completes::kFiles:
+    default:
       break;
   }
   return {};
