@@ -25,6 +25,7 @@ inline constexpr auto kAbilities = std::to_array<Ability>({
     {"/swarmd.v1.LocalVolumes/", "local-volumes", "local volumes are not known"},
     {"/swarmd.v1.Releases/", "releases", "the cluster has no release history",
      "to go back, deploy the earlier files, or use `swarmctl service rollback`"},
+    {"/swarmd.v1.Variables/", "releases", "the cluster cannot store variables"},
     {"/swarmd.v1.Deployments/", "", "a deployment cannot be checked as a whole"},
     {"/swarmd.v1.TaskLists/", "", "the states of services are not computed"},
     {"/swarmd.v1.Problems/", "", "problems are not reported",
@@ -37,6 +38,8 @@ inline constexpr auto kAbilities = std::to_array<Ability>({
      "`swarmctl cluster backup --local` saves the cluster's state without volumes"},
     {"/swarmd.v1.Backups/CreateBackup", "backup", "the leader cannot make backups",
      "--local copies the data of the manager that you are connected to"},
+    {"replaced versions", "", "a rollback would bring the former value back",
+     "create it under a new name, and deploy the services with that name"},
     {"handovers", "", "a task stops before its replacement is ready"},
     {"logs of removed services", "", "the logs of removed services are not available"},
 
@@ -59,6 +62,7 @@ constexpr const Ability* AbilityOf(std::string_view name) {
 }
 
 inline constexpr const Ability& kLocalVolumes = *AbilityOf("/swarmd.v1.LocalVolumes/");
+inline constexpr const Ability& kReplacedVersions = *AbilityOf("replaced versions");
 inline constexpr const Ability& kHandovers = *AbilityOf("handovers");
 inline constexpr const Ability& kLogsOfRemovedServices = *AbilityOf("logs of removed services");
 inline constexpr const Ability& kImageStore = *AbilityOf("/swarmd.v1.Images/");

@@ -300,6 +300,9 @@ SWARM_OPTION(kDefinedIn, std::string_view, .key = "swarm.defined-in", .written =
 SWARM_OPTION(kProjectName, std::string_view, .key = "swarm.project-name", .written = true,
     .derived = {.hidden = true},
     .sentence = "the project's name, if the stack has the files' `name` instead")
+SWARM_OPTION(kVariables, std::string_view, .key = "swarm.variables", .written = true,
+    .derived = {.hidden = true},
+    .sentence = "the variables and env files that gave it values")
 SWARM_OPTION(kRunOf, std::string_view, .key = "swarm.run-of", .written = true, .may_be_empty = true,
     .sentence = "the service from which `swarmctl run` created the job")
 SWARM_OPTION(kPreStart, std::string_view, .key = "swarm.pre-start", .places = kContainer,
@@ -345,6 +348,9 @@ SWARM_OPTION(kNetworkOf, std::string_view, .key = "swarm.network-of", .places = 
 SWARM_OPTION(kEngineNetwork, std::string_view, .key = "swarm.engine-network", .places = kNetwork,
     .written = true,
     .sentence = "the node whose Docker Engine has the network")
+SWARM_OPTION(kVersionReplaced, bool, .key = "swarm.version-replaced", .places = kPayload,
+    .written = true, .by_default = "false",
+    .sentence = "`secret update` or `config update` has replaced it")
 SWARM_OPTION(kVersionDeployed, std::string_view, .key = "swarm.version-deployed",
     .places = kPayload, .written = true,
     .sentence = "when it was last deployed")
