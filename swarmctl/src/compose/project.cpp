@@ -56,7 +56,7 @@ class ProjectReader {
   // Returns an empty list if no file is named and no file with a default name exists.
   Result<std::vector<std::string>> ChooseFiles() {
     std::vector<std::string> paths = sources_.files;
-    const std::string first_folder = paths.empty() ? sources_.folder : FolderOfFirst(paths);
+    const std::string first_folder = paths.empty() ? StartFolder() : FolderOfFirst(paths);
     SWARM_RETURN_IF_ERROR(ReadVariableFiles(first_folder));
     if (!paths.empty()) return paths;
     const std::string separator = scope_.lookup("COMPOSE_PATH_SEPARATOR").value_or("");
@@ -93,7 +93,7 @@ class ProjectReader {
       project.written_sources = WrittenSourcesOf(*services);
       project.service = KeyOfNamedService(*services, project.name);
       SWARM_RETURN_IF_ERROR(
-          ApplyProfiles(services, ActiveProfiles(services->Find(project.service)), &context_));
+          ApplyProfiles(services, ActiveProfiles(*services, project.service), &context_));
       for (Entry& service : services->entries) {
         SWARM_RETURN_IF_ERROR(ReadValueFiles(&service.value, scope_, &files_, &context_));
       }
@@ -113,8 +113,12 @@ class ProjectReader {
   std::string Located(const std::string& path) const {
     return path.empty() || sources_.folder.empty() ? path : JoinPath(sources_.folder, path);
   }
+  std::string StartFolder() const {
+    return sources_.project_folder.empty() ? sources_.folder : Located(sources_.project_folder);
+  }
   std::string FolderOfFirst(const std::vector<std::string>& paths) const {
-    return paths[0].empty() ? sources_.folder : FolderOf(Located(paths[0]));
+    if (paths[0].empty() || !sources_.project_folder.empty()) return StartFolder();
+    return FolderOf(Located(paths[0]));
   }
 
   static std::string Absolute(const std::string& path) {
@@ -139,8 +143,8 @@ class ProjectReader {
   }
 
   std::vector<std::string> FindUsualFiles() {
-    std::vector<std::string> paths = UsualFilesIn("");
-    for (std::string folder = Absolute(sources_.folder); paths.empty() && folder.size() > 1;) {
+    std::vector<std::string> paths = UsualFilesIn(sources_.project_folder);
+    for (std::string folder = Absolute(StartFolder()); paths.empty() && folder.size() > 1;) {
       folder = FolderOf(folder);
       paths = UsualFilesIn(folder);
     }
@@ -194,9 +198,13 @@ class ProjectReader {
     return services.Find(key) ? key : "";
   }
 
-  std::set<std::string> ActiveProfiles(const Node* named_service) const {
+  std::set<std::string> ActiveProfiles(const Node& services, const std::string& named) const {
     std::set<std::string> active(sources_.profiles.begin(), sources_.profiles.end());
-    if (const Node* own = named_service ? named_service->Find("profiles") : nullptr) {
+    for (const Entry& service : services.entries) {
+      const Node* own = service.value.Find("profiles");
+      if (own == nullptr ||
+          (service.key != named && !std::ranges::contains(sources_.named_services, service.key)))
+        continue;
       for (const Node& name : own->items) active.insert(name.scalar);
     }
     if (!sources_.profiles.empty()) return active;

@@ -28,6 +28,11 @@ struct Sources {
   std::string name;
   // A service whose profiles are activated too. It is named by its key, or as STACK_KEY.
   std::string service;
+  // Further services whose profiles are activated, by their keys.
+  std::vector<std::string> named_services;
+  // The folder of --project-directory. It takes the place of the first file's folder, and the
+  // default files are looked for in it.
+  std::string project_folder;
   // The absolute folder against which relative `files` are resolved. If empty, the current folder.
   std::string folder;
   variables::Lookup environment;

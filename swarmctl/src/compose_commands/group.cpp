@@ -8,7 +8,7 @@
 namespace swarm::ctl {
 namespace {
 
-// The flags that SourcesOf reads.
+// The flags that stand before the verb.
 std::vector<FlagSpec> ProjectFlags() {
   return {{.name = "file",
            .shorthand = 'f',
@@ -23,7 +23,24 @@ std::vector<FlagSpec> ProjectFlags() {
            .default_text = "",
            .help = "Files with variables for the Compose files, instead of .env",
            .completes = Completes::kFiles},
-          {"profile", 0, FlagKind::kRepeated, "", "Also include the services of this profile"}};
+          {"profile", 0, FlagKind::kRepeated, "", "Also include the services of this profile"},
+          {.name = "project-directory",
+           .default_text = "",
+           .help = "Folder of the project (default: that of the first Compose file)",
+           .completes = Completes::kFiles},
+          {"dry-run", 0, FlagKind::kBool, "", "Show what the command would change"},
+          {.name = "progress",
+           .default_text = "",
+           .help = "How progress is shown: auto, tty, plain, json or quiet",
+           .choices = {"auto", "tty", "plain", "json", "quiet"}},
+          {.name = "ansi",
+           .default_text = "",
+           .help = "When to use colours: never, always or auto",
+           .choices = {"never", "always", "auto"}},
+          {"parallel", 0, FlagKind::kInt, "", "Most images to pull at once (-1 = no limit)"},
+          {"compatibility", 0, FlagKind::kBool, "", "Accepted for Compose; it has no effect"},
+          {"all-resources", 0, FlagKind::kBool, "",
+           "Include the networks, volumes and secrets that no service uses"}};
 }
 
 Command ComposeGroup() {

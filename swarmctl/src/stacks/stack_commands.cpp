@@ -55,6 +55,7 @@ compose::Sources SourcesOf(Invocation& run) {
   out.variable_files = run.flags.Strings("env-file");
   out.profiles = run.flags.Strings("profile");
   out.name = run.flags.String("project-name");
+  out.project_folder = run.flags.String("project-directory");
   out.read = [&run](const std::string& path) { return run.environment.read(path); };
   out.environment = [](const std::string& name) -> std::optional<std::string> {
     const char* value = std::getenv(name.c_str());
