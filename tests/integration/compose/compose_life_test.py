@@ -140,7 +140,7 @@ class Host(built.Machine):
 
     def start(self):
         self.type("cd /proc/sys/kernel/random; cat uuid > /run/boot_id; mount --bind /run/boot_id boot_id")
-        if self.name != "oci":
+        if self.name in ("compose", "docker"):
             self.type("setsid dockerd > /run/dockerd.log 2>&1 < /dev/null &")
             eventually("the engine answers", lambda: machines.output(
                 "docker", "-H", "unix://%s/run/docker.sock" % self.folder, "ps"), 180, pause=0.5)
