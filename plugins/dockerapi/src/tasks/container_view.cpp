@@ -1,7 +1,6 @@
 #include "tasks/container_view.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <map>
 
@@ -29,34 +28,10 @@ void WriteTextList(std::string_view name, const Range& texts, ObjectWriter& out)
   for (const std::string& one : texts) text::AppendString(one, list.Next());
 }
 
-// Returns a text like "5 minutes".
-std::string RoughDuration(Duration duration) {
-  using namespace std::chrono_literals;
-  const auto count = [duration](Duration unit, const char* word) {
-    return std::to_string(duration / unit) + " " + word + (duration / unit == 1 ? "" : "s");
-  };
-  if (duration < 1s) return "Less than a second";
-  if (duration < 1min) return count(1s, "second");
-  if (duration < 1h) return count(1min, "minute");
-  return duration < 48h ? count(1h, "hour") : count(24h, "day");
-}
-
 std::string StatusText(const TaskContainer& container, WallTime now) {
-  const pb::TaskStatus& status = container.task->status();
-  const std::string since =
-      RoughDuration(now - std::clamp(ToWallTime(status.timestamp()), WallTime(), now));
-  switch (container.state()) {
-    case ContainerState::kCreated:
-      return "Created";
-    case ContainerState::kExited:
-      return "Exited (" + std::to_string(status.container().exit_code()) + ") " + since + " ago";
-    case ContainerState::kDead:
-      return "Dead (node " + container.NodeName() + " went down)";
-    default:
-      if (container.Health() == "none") return "Up " + since;
-      return "Up " + since +
-             (container.Health() == "healthy" ? " (healthy)" : " (health: starting)");
-  }
+  const WallTime since = ToWallTime(container.task->status().timestamp());
+  return model::ContainerStatusText(*container.task, container.state(), container.Health(),
+                                    container.NodeName(), now - std::clamp(since, WallTime(), now));
 }
 
 // Omits the image's entrypoint and command, which only the task's node knows.

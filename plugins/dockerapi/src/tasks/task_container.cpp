@@ -112,22 +112,13 @@ std::map<std::string, std::string> TaskContainer::Labels() const {
 }
 
 TaskContainer::State TaskContainer::state() const {
-  const pb::TaskState observed = task->status().state();
-  if (observed == pb::ORPHANED) return State::kDead;
-  if (observed > pb::RUNNING) return State::kExited;
-  // A task stays in STARTING until its first health check passes, so look at the PID too.
-  if (observed < pb::RUNNING && task->status().container().pid() == 0) return State::kCreated;
-  return NodeIsDown() ? State::kDead : State::kRunning;
+  return model::ContainerStateOf(*task, NodeIsDown());
 }
 
-const char* TaskContainer::StateWord() const {
-  constexpr const char* kWords[] = {"created", "running", "exited", "dead"};
-  return kWords[static_cast<std::size_t>(state())];
-}
+const char* TaskContainer::StateWord() const { return model::WordOf(state()); }
 
 std::string_view TaskContainer::Health() const {
-  if (!model::HasHealthCheck(task->spec()) || state() != State::kRunning) return "none";
-  return task->status().state() == pb::RUNNING ? "healthy" : "starting";
+  return model::ContainerHealth(*task, state(), model::HasHealthCheck(task->spec()));
 }
 
 const std::string& TaskContainer::NodeName() const {

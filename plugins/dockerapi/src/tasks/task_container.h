@@ -1,7 +1,6 @@
 // Presents a task on any node as the container that Docker's clients expect.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,6 +9,7 @@
 #include <string_view>
 
 #include "api.h"
+#include "model/compose_view.h"
 
 namespace swarm::images {
 struct ImageConfig;
@@ -18,7 +18,7 @@ struct ImageConfig;
 namespace swarm::dockerapi {
 
 struct TaskContainer {
-  enum class State : std::uint8_t { kCreated, kRunning, kExited, kDead };
+  using State = model::ContainerState;
 
   std::shared_ptr<const pb::Task> task;
   std::shared_ptr<const pb::Node> node;  // null if the node was removed or not looked up
