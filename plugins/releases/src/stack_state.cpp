@@ -100,7 +100,8 @@ Result<PlannedRollback> PlanStackRollback(const api::Release& target, const Reco
   // API finds conflicts with them.
   rollout::Services own;
   for (const auto& [name, service] : recorder.services()) *own.Add() = *service;
-  rollout::RollbackFacts facts{.services = own, .tags = tags, .newest = &recorder.newest()};
+  const rollout::Releases history = ReleasesOf(recorder, store);
+  rollout::RollbackFacts facts{.services = own, .tags = tags, .history = &history};
   for (const auto& [name, service] : recorder.newest().services()) {
     if (service.completed() && rollout::RanOnce(service)) facts.completed.insert(service.id());
   }

@@ -408,6 +408,45 @@ TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
   EXPECT_TRUE(replaces_tasks());
 }
 
+// The profile of `tool` was off in release 2, so it kept the copy of release 1.
+TEST(RollbackCopiesTest, EveryServiceDeliversTheFilesThatTheVolumeHadInTheRelease) {
+  rollout::Releases history;
+  const auto deploy = [&history](const std::map<std::string, std::string>& copies) {
+    Release release = history.empty() ? Release() : *history.rbegin();
+    release.set_stack("s");
+    release.set_number(release.number() + 1);
+    for (const auto& [name, copy] : copies) {
+      pb::ServiceSpec spec;
+      spec.mutable_annotations()->set_name(name);
+      model::SetStack("s", spec.mutable_annotations()->mutable_labels());
+      pb::ContainerSpec& container = *spec.mutable_task()->mutable_container();
+      pb::Mount& mount = *container.add_mounts();
+      mount.set_type(pb::Mount::VOLUME);
+      mount.set_source("files");
+      mount.set_target("/app");
+      option::kCopy.Set(container.mutable_labels(), copy, "/app");
+      *(*release.mutable_services())[name].mutable_spec() = spec;
+      (*release.mutable_services())[name].set_version(release.number());
+    }
+    *history.Add() = release;
+  };
+  deploy({{"s_tool", "one"}, {"s_web", "one"}});
+  deploy({{"s_web", "two"}});
+  deploy({{"s_tool", "one"}});  // as by `service scale`, which delivers nothing
+  deploy({{"s_tool", "four"}, {"s_web", "four"}});
+  rollout::Services services;
+  for (const auto& [name, service] : history.rbegin()->services())
+    *services.Add()->mutable_spec() = service.spec();
+
+  for (const auto& [index, copy] : {std::pair(0, "one"), {1, "two"}, {2, "two"}}) {
+    const auto plan =
+        rollout::PlanRollback(history[index], {.services = services, .history = &history}).value();
+    ASSERT_EQ(plan.services.size(), 2U);
+    for (const rollout::ServiceStep& step : plan.services)
+      EXPECT_EQ(model::Of(step.spec).MembersOf(option::kCopy).at("/app"), copy) << step.name();
+  }
+}
+
 TEST(SpecsTest, AOneOffJobBelongsToNoStack) {
   pb::ServiceSpec job;
   job.mutable_replicated_job();

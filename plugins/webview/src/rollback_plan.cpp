@@ -20,14 +20,15 @@ namespace {
 namespace api = ::swarmd::v1;
 
 // `services` gets the stack's services, to which the plan points.
-Result<rollout::ServicePlan> PlanFromStore(const api::Release& target, const api::Release& newest,
+Result<rollout::ServicePlan> PlanFromStore(const api::Release& target,
+                                           const rollout::Releases& history,
                                            rollout::TagDigests tags, const View& view,
                                            rollout::Services* services) {
   (void)view.ForEach<pb::Service>(By::All(), [&](const pb::Service& service) {
     if (rollout::IsServiceOf(target.stack(), service)) *services->Add() = service;
   });
-  rollout::RollbackFacts facts{.services = *services, .tags = std::move(tags), .newest = &newest};
-  for (const auto& [name, service] : newest.services()) {
+  rollout::RollbackFacts facts{.services = *services, .tags = std::move(tags), .history = &history};
+  for (const auto& [name, service] : history.rbegin()->services()) {
     if (service.completed() && rollout::RanOnce(service)) facts.completed.insert(service.id());
   }
   (void)view.ForEach<pb::Network>(By::All(), [&](const pb::Network& network) {
@@ -90,7 +91,7 @@ Async<Result<Json>> PreviewRollback(Actor actor, const Store& store, std::string
   rollout::Services services;
   SWARM_CO_ASSIGN_OR_RETURN(
       rollout::ServicePlan plan,
-      PlanFromStore(*target, newest, std::move(tags), *store.Read(), &services));
+      PlanFromStore(*target, releases, std::move(tags), *store.Read(), &services));
   const std::vector<std::string> notes = rollout::DescribeEffects(&plan);
   std::vector<std::string> lines = rollout::SparedLines(plan);
   for (std::string& line : rollout::ServiceLines(plan, {})) lines.push_back(std::move(line));

@@ -90,7 +90,7 @@ class StackRollback {
     if (const auto images = ListImages(run_); images.ok())
       facts.tags = rollout::DigestsOfTags(*images);
     SWARM_ASSIGN_OR_RETURN(const Releases releases, ListReleases(run_.client, target_.stack()));
-    if (!releases.empty()) facts.newest = &*releases.rbegin();
+    facts.history = &releases;
     for (const pb::Network& network : state.networks.networks())
       facts.names[network.id()] = NameOf(network);
     for (const pb::Node& node : state.facts.nodes)

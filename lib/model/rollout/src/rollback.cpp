@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 
 #include "base/strings.h"
 #include "model/service.h"
+#include "restored_copies.h"
 #include "rollout/equivalence.h"
 #include "service/logins.h"
 #include "service/released_image.h"
@@ -83,44 +83,6 @@ std::vector<std::string> ReturningMounts(const pb::ServiceSpec& now, const pb::S
                     now.annotations().name(), from.target(), from.source(), to->source()));
   }
   return out;
-}
-
-// Returns whether a volume gets other files of the project when the service returns to `then`.
-bool RedeliversFiles(const pb::ServiceSpec& now, const pb::ServiceSpec& then) {
-  auto delivered = model::Of(now).MembersOf(option::kCopy);
-  for (const auto& [target, copy] : model::Of(then).MembersOf(option::kCopy)) {
-    const auto mount = model::Of(then).MountAt(target);
-    if (mount && mount->Is(model::Mount::Kind::kVolume) && delivered[target] != copy) return true;
-  }
-  return false;
-}
-
-// Returns the copies of the project's files that the service delivers, by volume.
-std::map<std::string, std::string> CopiesInVolumes(const pb::ServiceSpec& spec) {
-  std::map<std::string, std::string> out;
-  for (const auto& [target, copy] : model::Of(spec).MembersOf(option::kCopy)) {
-    const auto mount = model::Of(spec).MountAt(target);
-    if (mount && mount->Is(model::Mount::Kind::kVolume)) out[mount->source()] = copy;
-  }
-  return out;
-}
-
-// Another service, such as a migration, may have delivered other files to the step's volume. Only
-// a new task brings the release's files back, even if the step's service has not changed.
-void DeliverAgainAfterOthers(const Services& services, ServiceStep* step) {
-  const auto wanted = CopiesInVolumes(step->spec);
-  const auto has_other_copy = [&](const pb::Service& other) {
-    return &other != step->stored &&
-           std::ranges::any_of(CopiesInVolumes(other.spec()), [&wanted](const auto& one) {
-             return wanted.contains(one.first) && wanted.at(one.first) != one.second;
-           });
-  };
-  if (wanted.empty() || std::ranges::none_of(services, has_other_copy)) return;
-  std::uint64_t round = 0;
-  if (!absl::SimpleAtoi(std::string(model::Of(step->spec).Value(option::kRemounts)), &round))
-    round = 0;
-  option::kRemounts.Set(step->spec.mutable_task()->mutable_container()->mutable_labels(),
-                        std::to_string(round + 1));
 }
 
 // Makes the mount labels and constraints in `kept` name the node that has each mounted folder now.
@@ -236,6 +198,10 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
   if (target.too_large())
     return Status(Code::kFailedPrecondition,
                   title + " was larger than 1 MiB, and so was not kept; deploy its files again");
+  const Releases none;
+  const Releases& history = facts.history != nullptr ? *facts.history : none;
+  const Release* newest = history.empty() ? nullptr : &*history.rbegin();
+  const VolumeCopies copies = CopiesOfRelease(target, history);
   ServicePlan plan;
   // Managers compare names without regard to case.
   std::map<std::string, const pb::Service*> stored;
@@ -264,9 +230,8 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
     step.where = absl::StrCat(title, ": services.", step.key);
     if (found) step.stored = found.mapped();
     step.spec = EarlierSpec(WithSameContent(*service, step.stored, facts.tags), step.stored);
-    DeliverAgainAfterOthers(facts.services, &step);
-    step.renews_image =
-        facts.tags.are_pinned && RunsOtherContent(*service, step.stored, facts.newest);
+    RestoreCopies(copies, facts.services, &step);
+    step.renews_image = facts.tags.are_pinned && RunsOtherContent(*service, step.stored, newest);
     if (facts.set_login) SWARM_RETURN_IF_ERROR(facts.set_login(&step.spec));
     if (std::string text = LoginWarning(service->spec(), step.spec); !text.empty())
       plan.warnings.push_back(std::move(text));
@@ -279,7 +244,7 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
         plan.warnings.push_back(std::move(text));
     }
     ChooseAction(target.stack(), facts.names, &step, &plan);
-    AddHiddenChanges(*service, facts.newest, &step);
+    AddHiddenChanges(*service, newest, &step);
   }
   for (const auto& [name, service] : stored) {
     if (IsServiceOf(target.stack(), *service)) PlanExtraService(*service, facts, &plan);
@@ -292,10 +257,7 @@ std::string RollbackSummary(const Release& target, const Release* undone, bool w
   std::string remarks;
   const auto newer = ServicesIn(undone != nullptr ? *undone : Release::default_instance());
   for (const auto& [name, service] : ServicesIn(target)) {
-    const auto now = newer.find(name);
-    const pb::ServiceSpec& spec =
-        now != newer.end() ? now->second->spec() : pb::ServiceSpec::default_instance();
-    if (!RanOnce(*service) && RedeliversFiles(spec, service->spec()))
+    if (!RanOnce(*service) && RedeliversFiles(undone, service->spec()))
       absl::StrAppend(&remarks, "; ", name, " gets the project's earlier files in its volume");
   }
   for (const auto& [name, service] : newer) {

@@ -39,8 +39,9 @@ struct RollbackFacts {
   const Services& services;
   std::set<std::string> completed = {};  // the IDs of services whose tasks have exited with 0
   TagDigests tags = {};
-  const Release* newest = nullptr;  // records which digests the services have now
-  NetworkNames names = {};          // the names of networks and nodes, by ID
+  // The newest release records which digests the services have now.
+  const Releases* history = nullptr;
+  NetworkNames names = {};  // the names of networks and nodes, by ID
   std::function<Status(pb::ServiceSpec*)> set_login = nullptr;
 };
 
