@@ -333,6 +333,8 @@ bool TaskEntered(const ParsedCall& parsed, api::AuditRecord* record) {
   }
   if (request->has_copy_in()) record->set_message("path " + request->copy_in().path());
   if (request->has_copy_out()) record->set_message("path " + request->copy_out().path());
+  if (request->has_signal())
+    record->set_message(absl::StrCat("signal ", request->signal().number()));
   if (request->has_forward()) record->set_message(absl::StrCat("port ", request->forward().port()));
   return true;
 }
@@ -497,6 +499,7 @@ constexpr Describer kDescribers[] = {
     {"labels_updated", LabelsUpdated, Describer::kBoth, true},
     {"cluster_updated", ClusterUpdated, Describer::kBoth, true},
     {"removed", Removed, Describer::kRequest, true},
+    {"stored", Removed, Describer::kRequest, true},
     {"task_removed", TaskRemoved, Describer::kRequest, true},
     {"task_entered", TaskEntered, Describer::kRequest, true},
     {"tokens_read", TokensRead},

@@ -61,6 +61,8 @@ inline constexpr auto kLabelRows = [] {
   constexpr std::string_view kProgram = "the node's executors, plugins and version";
   constexpr std::string_view kSupports = "The node supports local volumes, or `swarmctl run`.";
   constexpr std::string_view kReplaces = "the task that this task replaces";
+  constexpr std::string_view kStopping =
+      "how a user has [stopped](orchestration.md#stop-and-start) it";
   constexpr std::string_view kOfAgent = "the agent's internal state";
   constexpr std::string_view kOwner = "the slot that owns it";
   constexpr std::string_view kStandalone =
@@ -84,6 +86,9 @@ inline constexpr auto kLabelRows = [] {
       {Label::kOffersOf, {"swarm.offers.", kEngine, kOffers}},
       {Ability::kServesVolumes, {"swarm.local-volumes", kEngine, kSupports}},
       {Ability::kRunsOneOffJobs, {"swarm.runs", kEngine, kSupports}},
+      {Ability::kChangesGrace,
+       {"swarm.stop-timeouts", kEngine,
+        "The node supports the timeout of `swarmctl service stop`."}},
       {NodeFact::kOwnOutage, {"swarm.unavailable", kEngine, kUnavailable}},
       {FaultKind::kOutage, {"swarm.unavailable.", kEngine, kUnavailable}},
       {FaultKind::kLogged,
@@ -123,6 +128,8 @@ inline constexpr auto kLabelRows = [] {
       {SlotNote::kNeedsEndOf, {"swarm.needs-end-of", kTask, kReplaces}},
       {SlotNote::kAwaitsPorts, {"swarm.awaited-ports", kTask, kReplaces}},
       {SlotNote::kLastAttempt, {"swarm.last-attempt", kTask, kReplaces}},
+      {SlotNote::kVacated, {"swarm.vacated", kTask, kStopping}},
+      {SlotNote::kSignalledAt, {"swarm.signalled-at", kTask, kStopping}},
       {Label::kSlotVolumes, {"swarm.slot-volumes", kTask, kOfAgent}},
       {Label::kBorrowed, {"swarm.borrowed-volumes", kTask, kOfAgent}},
       {Label::kNamespaces, {"swarm.namespaces-of", kTask, kOfAgent}},

@@ -21,6 +21,7 @@ enum class Ability : std::uint8_t {
   kAllowsPrivileged,
   kAllowsDevices,
   kAllowsGpus,
+  kChangesGrace,  // it applies a grace period that has changed since the task's start
 };
 
 bool Has(const pb::NodeDescription& node, Ability ability);

@@ -20,6 +20,8 @@ enum class SlotNote : std::uint8_t {
   kHostname,     // inherited from the slot's first task
   kAwaitsPorts,  // the ports on which it must listen before it takes over, as from PortsText
   kLastAttempt,  // the restart policy allows no task after this one
+  kVacated,      // a stop or a start has freed its slot, whatever the restart policy says
+  kSignalledAt,  // when a user announced a signal for it, in seconds since 1970
 };
 
 // Return "" if the task has no such note.

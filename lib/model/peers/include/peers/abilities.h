@@ -27,6 +27,8 @@ inline constexpr auto kAbilities = std::to_array<Ability>({
      "to go back, deploy the earlier files, or use `swarmctl service rollback`"},
     {"/swarmd.v1.Variables/", "releases", "the cluster cannot store variables"},
     {"/swarmd.v1.Deployments/", "", "a deployment cannot be checked as a whole"},
+    {"/swarmd.v1.Lifecycle/", "", "services cannot be stopped or started",
+     "`swarmctl service scale NAME=0` ends the tasks of a replicated service"},
     {"/swarmd.v1.TaskLists/", "", "the states of services are not computed"},
     {"/swarmd.v1.Problems/", "", "problems are not reported",
      "use `swarmctl service ls` and `swarmctl node ls` instead"},

@@ -128,6 +128,8 @@ class Service : public Workload {
 
   const pb::ServiceSpec& spec() const { return *spec_; }
 
+  // A stopped service keeps its definition, its data and its ended tasks, and runs nothing.
+  bool IsStopped() const { return Value(option::kStopped); }
   // Whether it has a task for each node instead of a number of replicas.
   bool IsGlobal() const { return spec_->has_global() || spec_->has_global_job(); }
   // Whether it has a copy of its volumes on each of its nodes.
