@@ -305,6 +305,8 @@ SWARM_OPTION(kVariables, std::string_view, .key = "swarm.variables", .written = 
     .sentence = "the variables and env files that gave it values")
 SWARM_OPTION(kRunOf, std::string_view, .key = "swarm.run-of", .written = true, .may_be_empty = true,
     .sentence = "the service from which `swarmctl run` created the job")
+SWARM_OPTION(kRunDetached, bool, .key = "swarm.run-detached", .written = true, .executors = "any",
+    .by_default = "false", .sentence = "marks a job of `swarmctl run --detach`")
 SWARM_OPTION(kStopped, bool, .key = "swarm.stopped", .written = true, .by_default = "false",
     .derived = {.compose_key = "state", .when_set = "stopped", .when_removed = "it is started"},
     .sentence = "marks a service that is [stopped](orchestration.md#stop-and-start)")

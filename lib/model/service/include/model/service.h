@@ -58,6 +58,8 @@ class Workload {
 
   bool IsJob() const { return is_job_; }
   bool IsOneOff() const { return is_job_ && Has(option::kRunOf); }
+  // Whether its task starts only once a client is attached, and ends when that client leaves.
+  bool NeedsClient() const { return IsOneOff() && !Value(option::kRunDetached); }
   bool IsScheduledJob() const { return is_job_ && Has(option::kSchedule); }
   // Whether it is a job without a schedule.
   bool RunsOnce() const { return is_job_ && !Has(option::kSchedule); }
