@@ -14,7 +14,7 @@ from large_image import make_large_image
 from options import parse, trials
 from plot import plot
 from results import Cell, Results, number
-from rows import OURS, Sizes
+from rows import OURS, Sizes, executor_of
 from sandbox import STOP_SIGNALS, NoResult, run_trial
 from table import table
 
@@ -24,7 +24,7 @@ def check_programs(row: str, contender: str, build: Path) -> None:
         raise NoResult(f"{build} has no bin/swarmd: build it, or name another folder")
     if contender == "crun" and not shutil.which("crun"):
         raise NoResult("crun is not installed: run tools/setup --tests")
-    needs_engine = (contender in ("docker", "compose") or row == "containers-docker"
+    needs_engine = (contender in ("docker", "compose") or executor_of(row) == "docker"
                     or (row, contender) == ("containers", "nomad"))
     tools = [f"fetch/{contender}"] * (contender in ("nomad", "compose")) + ["newer-engine"] * needs_engine
     for tool, *words in map(str.split, tools + ["fetch/unpacked sshd"] * (row == "command-ssh")):

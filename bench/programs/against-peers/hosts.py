@@ -57,6 +57,15 @@ def process_files(name: str) -> list[str]:
     return texts
 
 
+def process_count(name: str) -> int:
+    """Also counts those in containers."""
+    count = 0
+    for file in Path("/proc").glob("[0-9]*/comm"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            count += file.read_text().strip() == name
+    return count
+
+
 def megabytes(field: str) -> float:
     """Sums a field of smaps_rollup."""
     lines = "".join(process_files("smaps_rollup")).splitlines()

@@ -7,6 +7,7 @@ import time
 from dataclasses import dataclass
 from typing import Callable
 
+from daily_commands import daily_commands
 from hosts import Host, megabytes, processor_seconds, run, wait_for_quiet
 from large_image import push_application, start_registry
 from stacks import DOMAIN, SITE_PORT, Deployer, SwarmdStacks, server, shop
@@ -106,4 +107,5 @@ def idle_stack(deployer: Deployer) -> dict[str, float]:
     return {"processor": (processor_seconds() - before) / IDLE_SECONDS * 100, "megabytes": megabytes("Pss")}
 
 
-EXPERIMENTS = {"stack": stack, "layer": changed_layer, "idle-stack": idle_stack}
+EXPERIMENTS = {"stack": stack, "layer": changed_layer, "idle-stack": idle_stack,
+               "compose": daily_commands, "compose-docker": daily_commands}

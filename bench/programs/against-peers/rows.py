@@ -37,6 +37,10 @@ class Row:
 FAILED_CALLS = Figure("failed", "calls that fail meanwhile, of 100 a second", "", plotted=False)
 WEAR_FIGURES = (("memory", "a manager's own memory", "MB"), ("descriptors", "its descriptors", ""),
                 ("disk", "its state folder", "MB"), ("objects", "stored objects", ""))
+COMPOSE_FIGURES = (("up", "`compose up -d` of three unchanged services"), ("ps", "`compose ps`"),
+                   ("exec", "`compose exec`"), ("run", "`compose run --rm`"),
+                   ("logs", "`compose logs` with 3,000 lines"), ("restart", "`compose restart`"),
+                   ("restarted", "the same, until the site answers again"), ("down", "`compose down`"))
 ROWS = {
     "stack": Row(DEPLOYERS, 3, (
         Figure("first", "a stack of five services, until its site answers", "s"),
@@ -50,6 +54,11 @@ ROWS = {
     "idle-stack": Row(DEPLOYERS, 3, (
         Figure("megabytes", "proportional memory of an idle node with that stack", "MB"),
         Figure("processor", "its use of one CPU", "%"))),
+    "compose": Row((*OURS, "compose"), 3, tuple(
+        Figure(name, title, "ms", plotted=False) for name, title in COMPOSE_FIGURES)),
+    "compose-docker": Row(OURS, 3, tuple(
+        Figure(name, title + ", with the executor `docker`", "ms", plotted=False)
+        for name, title in COMPOSE_FIGURES)),
     "containers": Row((*ORCHESTRATORS, "crun"), 3, (
         Figure("seconds", "{containers:,} containers, from the request until all run", "s"),
         Figure("megabytes", "memory overhead for each container", "MB", plotted=False))),
@@ -85,3 +94,7 @@ ROWS = {
         *(Figure(f"{name}-{when}", f"{title}, {text}", unit) for name, title, unit in WEAR_FIGURES
           for when, text in (("half", "at half time"), ("end", "at the end"))))),
 }
+
+
+def executor_of(row: str) -> str:
+    return "docker" if row.endswith("-docker") else "oci"

@@ -70,6 +70,10 @@ class Deployer(abc.ABC):
     def roll_back(self, earlier: Services) -> None:
         """Returns as `deploy` does."""
 
+    @abc.abstractmethod
+    def compose_command(self) -> list[str]:
+        """Returns what stands for `docker compose` on the first node."""
+
 
 class SwarmdStacks(Deployer):
     def __init__(self, swarm: Swarm) -> None:
@@ -90,6 +94,9 @@ class SwarmdStacks(Deployer):
 
     def roll_back(self, earlier: Services) -> None:
         run(*self.client, "stack", "rollback", "shop", "--wait")
+
+    def compose_command(self) -> list[str]:
+        return [*self.client, "compose"]
 
 
 class DockerStacks(SwarmdStacks):
@@ -134,3 +141,6 @@ class Compose(Deployer):
 
     def roll_back(self, earlier: Services) -> None:
         self.deploy(earlier)
+
+    def compose_command(self) -> list[str]:
+        return [self.program, "--host", f"unix://{self.engines[0].api}"]

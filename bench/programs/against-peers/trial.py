@@ -15,7 +15,7 @@ from crun import Crun
 from hosts import Hosts
 from large_image import Tar
 from nomad import Nomad
-from rows import Sizes
+from rows import Sizes, executor_of
 from stacks import Compose, Deployer, DockerStacks, SwarmdStacks
 from swarms import Docker, Swarm, Swarmd
 from wear import wear
@@ -26,13 +26,15 @@ def orchestrator(name: str, row: str, hosts: Hosts, build: Path) -> Orchestrator
         return Docker(hosts)
     if name == "nomad":
         return Nomad(hosts)
-    return Swarmd(hosts, build, "docker" if row == "containers-docker" else "oci")
+    return Swarmd(hosts, build, executor_of(row))
 
 
-def deployer(name: str, hosts: Hosts, build: Path) -> Deployer:
+def deployer(name: str, row: str, hosts: Hosts, build: Path) -> Deployer:
     if name == "compose":
         return Compose(hosts)
-    return DockerStacks(Docker(hosts)) if name == "docker" else SwarmdStacks(Swarmd(hosts, build, "oci"))
+    if name == "docker":
+        return DockerStacks(Docker(hosts))
+    return SwarmdStacks(Swarmd(hosts, build, executor_of(row)))
 
 
 def measure(contender: Orchestrator, row: str, sizes: Sizes) -> dict[str, float]:
@@ -82,7 +84,7 @@ def main() -> None:
         tar = Tar(hosts)
         figures, version = experiments.large_image(tar), tar.version()
     elif row in releases.EXPERIMENTS:
-        stacks = deployer(name, hosts, Path(request["build"]))
+        stacks = deployer(name, row, hosts, Path(request["build"]))
         figures, version = releases.EXPERIMENTS[row](stacks), stacks.version()
     else:
         contender = orchestrator(name, row, hosts, Path(request["build"]))
