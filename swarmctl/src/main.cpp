@@ -10,8 +10,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -82,6 +84,21 @@ void Show(std::string_view out, std::string_view err) {
   std::fwrite(err.data(), 1, err.size(), stderr);
 }
 
+// A pipe or a socket reports the loss of its reader even while nothing is written.
+void EndWithReader() {
+  static std::once_flag once;
+  std::call_once(once, [] {
+    std::thread([] {
+      // Commands wait for signals on their own thread.
+      sigset_t all;
+      sigfillset(&all);
+      pthread_sigmask(SIG_BLOCK, &all, nullptr);
+      pollfd output{STDOUT_FILENO, 0, 0};
+      if (poll(&output, 1, -1) > 0 && (output.revents & POLLNVAL) == 0) std::_Exit(0);
+    }).detach();
+  });
+}
+
 // Of the terminal that the file is; 0: it is none.
 int ColumnsOf(int file) {
   constexpr int kUsual = 80;
@@ -131,6 +148,7 @@ int main(int argc, char** argv) {
   };
   environment.pause = Pause;
   environment.show = Show;
+  if (isatty(STDOUT_FILENO) == 0) environment.end_with_reader = EndWithReader;
   environment.read = Read;
   if (isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0) environment.read_answer = ReadAnswer;
   environment.columns = [] { return ColumnsOf(STDERR_FILENO); };

@@ -49,6 +49,11 @@ class Invocation {
   void Warn(std::string_view text) { err += "Warning: " + Escaped(text) + "\n"; }
   // Shows what has been printed so far.
   void Flush();
+  // For a command that keeps printing until it is interrupted: from now on, it ends when the reader
+  // of its output has gone. Other commands finish their work, so that none leaves half a change.
+  void EndWithReader() const {
+    if (environment.end_with_reader) environment.end_with_reader();
+  }
 
   Client& client;
   const Environment& environment;

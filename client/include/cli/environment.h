@@ -55,6 +55,8 @@ struct Environment {
   std::string contexts_file{};
   // The context that environment variables select. If empty, `contexts_file` selects the context.
   std::string default_context{};
+  // Makes the program exit as soon as nobody reads its standard output. May be null.
+  std::function<void()> end_with_reader{};
 };
 
 }  // namespace swarm::ctl

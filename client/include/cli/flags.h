@@ -68,6 +68,8 @@ struct FlagSpec {
   // The name by which code asks for the value, if that is not `name`. So two commands can spell one
   // flag differently, and a command's own flag can have the name of a global flag.
   std::string key = {};
+  // The letter means this flag only before a number or "all", and otherwise the flag that it hides.
+  bool shorthand_needs_count = false;
 };
 
 // Sets `may_be_empty` of the named flags.

@@ -84,6 +84,14 @@ Status CheckValueNotBlank(const FlagSpec& spec, const std::string& text,
   return Status::Ok();
 }
 
+// Looks at the argument `at` from `offset` on, or at the next argument if nothing is left there.
+bool CountFollows(const std::vector<std::string>& arguments, std::size_t at, std::size_t offset) {
+  std::string_view value = std::string_view(arguments[at]).substr(offset);
+  if (value.empty() && at + 1 < arguments.size()) value = arguments[at + 1];
+  if (value.starts_with('=')) value.remove_prefix(1);
+  return value == "all" || (!value.empty() && value.find_first_not_of("0123456789") == value.npos);
+}
+
 const std::string& KeyOf(const FlagSpec& spec) { return spec.key.empty() ? spec.name : spec.key; }
 
 }  // namespace
@@ -226,6 +234,11 @@ Status Flags::ParseShort(const std::vector<std::string>& arguments, std::size_t&
   const std::string letters = argument.substr(1);
   for (std::size_t i = 0; i < letters.size(); ++i) {
     const FlagSpec* spec = Find(letters[i]);
+    if (spec && spec->shorthand_needs_count && !CountFollows(arguments, at, i + 2)) {
+      const auto hidden = std::ranges::find(spec + 1, std::to_address(specs_.cend()), letters[i],
+                                            &FlagSpec::shorthand);
+      if (hidden != std::to_address(specs_.cend())) spec = hidden;
+    }
     const std::string quoted = std::string("'") + letters[i] + "' in " + "-" + letters.substr(i);
     if (!spec) return Bad("unknown shorthand flag: " + quoted);
     if (i + 1 < letters.size() && letters[i + 1] == '=') return Set(*spec, letters.substr(i + 2));

@@ -1,6 +1,7 @@
 // Sorts the log messages of several tasks by time. Unsorted, they arrive grouped by task.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -12,6 +13,11 @@
 #include "swarmkit/v1/logbroker.pb.h"
 
 namespace swarm::ctl {
+
+// What comes after such a pause is new, or from a node that takes its time.
+inline constexpr std::chrono::milliseconds kEndOfHistory(300);
+// The longest time for which earlier lines are held back to be sorted.
+inline constexpr std::chrono::seconds kMostHistory(3);
 
 struct TaskOfReplica {
   std::string replica;  // identifies the slot, or the node for a global service

@@ -10,17 +10,13 @@
 #include "swarmkit/v1/control.calls.h"
 #include "swarmkit/v1/logbroker.calls.h"
 #include "tasks/log_order.h"
+#include "tasks/log_printer.h"
 #include "tasks/task_names.h"
 
 namespace swarm::ctl {
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr const char* kMark = "\u276f ";
-// What comes after such a pause is new, or from a node that takes its time.
-constexpr Duration kQuiet = 300ms;
-constexpr Duration kMostHistory = 3s;
 
 struct Style {
   bool prefix = true;
@@ -49,53 +45,6 @@ std::string Beginning(Client& client, const pb::LogMessage& message, const Style
   if (style.details) out += DetailsText(message);
   return out;
 }
-
-// Keeps colours, tabs and line ends. Other sequences could set the title or the clipboard, type
-// input, or overwrite the lines of other tasks.
-std::string ForTerminal(const std::string& text) {
-  static const RE2 kHarmless(R"((?s)(.*?)(\x1b\[[0-9;:]*m|\r\n))", RE2::Latin1);
-  re2::StringPiece rest(text);
-  std::string out;
-  for (std::string plain, kept; RE2::Consume(&rest, kHarmless, &plain, &kept);)
-    out += Escaped(plain, "\n\t") + kept;
-  // A colour such as "invisible" must not outlast its line.
-  const bool has_colour = out.find('\x1b') != std::string::npos;
-  return out + Escaped({rest.data(), rest.size()}, "\n\t") + (has_colour ? "\x1b[m" : "");
-}
-
-// Long lines come in pieces, each a message; only the first has a beginning.
-class LogPrinter {
- public:
-  LogPrinter(Invocation& run, Style style, TaskNames& names)
-      : run_(run), style_(style), names_(names) {}
-
-  void Print(const std::vector<pb::LogMessage>& messages) {
-    if (!messages.empty()) names_.CatchUp();
-    for (const pb::LogMessage& message : messages) {
-      const bool error = message.stream() == pb::LOG_STREAM_STDERR;
-      Output& into = error ? run_.err : run_.out;
-      std::string& unfinished = error ? unfinished_error_ : unfinished_output_;
-      const std::string source = SourceOf(message);
-      if (unfinished != source) {
-        const std::string beginning = Beginning(run_.client, message, style_);
-        if (!unfinished.empty() && !beginning.empty()) into += "\n";
-        into += Escaped(beginning);
-      }
-      const auto& columns = error ? run_.environment.columns : run_.environment.output_columns;
-      into.AppendRaw(columns && columns() > 0 ? ForTerminal(message.data()) : message.data());
-      unfinished = message.data().ends_with('\n') ? "" : source;
-      // The two streams keep their order.
-      run_.Flush();
-    }
-  }
-
- private:
-  Invocation& run_;
-  const Style style_;
-  TaskNames& names_;
-  std::string unfinished_output_;  // whose line has not ended yet
-  std::string unfinished_error_;
-};
 
 // A flag or a \Q in one pattern must not reach the next.
 std::string AnyOfPatterns(std::vector<std::string> patterns) {
@@ -169,8 +118,11 @@ std::vector<FlagSpec> LogFlags() {
   using K = FlagKind;
   return {
       {"follow", 'f', K::kBool, "", "Follow log output"},
-      {"tail", 0, K::kString, "all",
-       "Show only the last lines of each replica, or the last matches of a search"},
+      {.name = "tail",
+       .shorthand = 'n',
+       .default_text = "all",
+       .help = "Show only the last lines of each replica, or the last matches of a search",
+       .shorthand_needs_count = true},
       {"since", 0, K::kString, "",
        "Show only lines since a time: 10m, 2d, 03:10, yesterday, 2030-01-31 12:00"},
       {"until", 0, K::kString, "", "Show only lines until a time, in the formats of --since"},
@@ -201,24 +153,32 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
   // Nodes send the tail of every task, also of those that were replaced long ago.
   const bool trims = options.tail() < -1 && selector.task_ids().empty();
   if (trims) order.KeepOnlyLastOfReplica(static_cast<std::size_t>(-(options.tail() + 1)));
-  const Duration quiet = trims && !options.follow() ? kMostHistory : kQuiet;
+  const Duration quiet = trims && !options.follow() ? Duration(kMostHistory) : kEndOfHistory;
   SWARM_ASSIGN_OR_RETURN(Answers answers,
                          run.client.Open(pb::Logs::kSubscribeLogs, std::move(request)));
   // Who follows wants to see what is new at once, once the history has been shown.
   const bool follow = run.flags.Bool("follow");
   TaskNames names(run.client, selector, follow && style.prefix);
-  LogPrinter printer(run, style, names);
+  LogPrinter printer(run, {.beginning = [&run, &style](const pb::LogMessage& message) {
+                       return Escaped(Beginning(run.client, message, style));
+                     }});
+  const auto print = [&] {
+    const std::vector<pb::LogMessage> messages = order.Take();
+    if (!messages.empty()) names.CatchUp();
+    printer.Print(messages);
+  };
+  run.EndWithReader();
   const SteadyTime history_ends = run.environment.steady() + kMostHistory;
   bool live = false;
   bool first = true;
   for (;;) {
     if ((!searches && !answers.Wait(trims && first ? kMostHistory : quiet)) ||
         (follow && run.environment.steady() > history_ends)) {
-      printer.Print(order.Take());
+      print();
       live = follow;
     }
     auto next = answers.Next();
-    if (!next.ok() || !*next) printer.Print(order.Take());
+    if (!next.ok() || !*next) print();
     if (!next.ok()) {
       if (by_name && next.status().code() == Code::kInvalidArgument)
         SWARM_RETURN_IF_ERROR(CheckLeaderHas(run.client, peers::kLogsOfRemovedServices));
@@ -239,9 +199,9 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
       if (run.flags.Given("grep") && !message.data().ends_with('\n'))
         *message.mutable_data() += '\n';
       TaskOfReplica task = trims ? names.ReplicaOf(message.context()) : TaskOfReplica();
-      if (!order.Add(std::move(message), task)) printer.Print(order.Take());
+      if (!order.Add(std::move(message), task)) print();
     }
-    if (live) printer.Print(order.Take());
+    if (live) print();
   }
 }
 

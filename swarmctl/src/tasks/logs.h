@@ -14,9 +14,9 @@ namespace swarm::ctl {
 
 std::vector<FlagSpec> LogFlags();
 inline constexpr const char* kLogsAbout =
-    "Shows each line as `service.slot@node> text`, on the stream it was written to, oldest\n"
-    "first. Lines of replaced tasks also show the beginning of the task's ID. Without --follow,\n"
-    "the command exits when it has shown everything written so far.\n"
+    "Shows each line as `service.slot@node> text`, oldest first. A pipe or a file also gets the\n"
+    "tasks' standard error. Lines of replaced tasks show the beginning of the task's ID. Without\n"
+    "--follow, the command exits when it has shown everything written so far.\n"
     "Nodes keep the logs of a service's removed tasks for a week. Times are in this machine's "
     "zone.";
 
