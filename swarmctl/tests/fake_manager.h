@@ -106,6 +106,8 @@ class FakeManager final : public Channel {
       done(Status(Code::kUnimplemented, "unknown service swarmd.v1.TaskLists"));
     } else if (found == answers.end() && method.starts_with("/swarmd.v1.Releases/")) {
       done(Status(Code::kUnimplemented, "unknown service swarmd.v1.Releases"));
+    } else if (found == answers.end() && name == "ListVariables") {
+      done(Payload::FromBytes(""));
     } else if (found == answers.end() && method.starts_with("/swarmd.v1.Deployments/")) {
       done(Status(Code::kUnimplemented, "unknown service swarmd.v1.Deployments"));
     } else if (found == answers.end() && (name == "ListCommands" || name == "ListProblems")) {

@@ -1,7 +1,10 @@
 // The state that the steps of reading a project share.
 #pragma once
 
+#include <map>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "compose/budget.h"
@@ -11,12 +14,31 @@
 
 namespace swarm::ctl::compose {
 
+// Where the lookups of .env and of the other variable files are noted.
+inline const Place kInVariableFiles = {};
+
 // The state of one call of ReadProject.
 struct Context {
   Budget budget;
   variables::Expansion expansion;
   std::vector<std::string> warnings;
   WrittenBinds binds;
+  // By the place of the value that has asked for the variables.
+  std::map<std::tuple<std::string, int, int>, variables::Lookups> lookups;
+
+  // Attributes the recent lookups to the value at `place`.
+  void NoteLookups(const Place& place) {
+    variables::Lookups recent = std::exchange(expansion.recent, {});
+    if (recent.given.empty() && recent.lacking.empty()) return;
+    variables::Lookups& all = lookups[{place.source, place.line, place.column}];
+    all.given.merge(recent.given);
+    all.lacking.merge(recent.lacking);
+    all.unset.merge(recent.unset);
+  }
+  const variables::Lookups* LookupsAt(const Place& place) const {
+    const auto found = lookups.find({place.source, place.line, place.column});
+    return found == lookups.end() ? nullptr : &found->second;
+  }
 
   void Warn(const Place& place, const std::string& text) {
     warnings.push_back(place.ToString() + ": " + text);

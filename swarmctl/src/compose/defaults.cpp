@@ -12,6 +12,8 @@ Result<Node> VariableNode(const std::string& name, const Place& place, const Sco
                           Context* context) {
   auto value = variables::LookUp(name, scope.lookup, &context->expansion);
   if (!value.ok()) return ErrorAt(place, value.status().message());
+  if (!value->has_value()) context->expansion.recent.unset.insert(name);
+  context->NoteLookups(place);
   return value->has_value() ? TextNode(std::move(**value), place) : EmptyNode(Kind::kNull, place);
 }
 

@@ -40,6 +40,7 @@ Status ExpandScalar(Node* node, const Scope& scope, Context* context) {
   if (!node->scalar.contains('$')) return Status::Ok();
   auto text = variables::Interpolate(node->scalar, scope.lookup, &context->expansion);
   if (!text.ok()) return ErrorAt(node->place, text.status().message());
+  context->NoteLookups(node->place);
   node->scalar = *std::move(text);
   return Status::Ok();
 }

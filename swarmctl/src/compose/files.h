@@ -7,7 +7,7 @@
 
 #include "compose/context.h"
 #include "compose/project.h"
-#include "variables/env_file.h"
+#include "variables/stored.h"
 
 namespace swarm::ctl::compose {
 
@@ -17,7 +17,17 @@ class Files {
  public:
   Files(const Sources& sources, Context* context) : sources_(sources), context_(context) {}
 
+  // From now on, the stored variables of an env file are added to it, or stand in for it. `folder`
+  // is the project's.
+  void UseStored(std::map<std::string, variables::Variables> stored, const std::string& folder);
+  // Returns the path from the project's folder.
+  std::string InProject(const std::string& path) const;
+  // Returns null if nothing is stored for the file.
+  const variables::Variables* StoredFor(const std::string& path) const;
+
   bool Exists(const std::string& path);
+  // Whether the env file exists, or has stored variables.
+  bool HasVariables(const std::string& path) { return StoredFor(path) != nullptr || Exists(path); }
   // Parses the YAML documents of a file. A file without content yields an empty list.
   Result<std::vector<Node>> ReadDocuments(const std::string& path, const Place& place);
   Status ReadVariables(const std::string& path, const Place& place, variables::EnvFormat format,
@@ -36,10 +46,18 @@ class Files {
   const Result<std::string>& Cached(const std::string& path);
   Result<std::string_view> Use(const std::string& path, const Place& place);
 
+  void WarnOfDifferences(const std::string& file, const variables::Variables& local,
+                         const variables::Variables& stored);
+
   const Sources& sources_;
   Context* const context_;
   std::map<std::string, Result<std::string>> contents_;
   std::vector<std::string> paths_;
+  std::map<std::string, variables::Variables> stored_;
+  std::string folder_;
 };
+
+// The warning that a local file has other values for stored variables.
+std::string StaleText(const std::string& file, const std::vector<std::string>& names);
 
 }  // namespace swarm::ctl::compose

@@ -1,7 +1,8 @@
 #include "compose/origins.h"
 
 #include <algorithm>
-#include <filesystem>
+
+#include "compose/paths.h"
 
 namespace swarm::ctl::compose {
 
@@ -11,9 +12,7 @@ Origins OriginsOf(const config::Node& services, const std::vector<std::string>& 
   Origins out;
   for (const std::string& path : paths) {
     if (path.empty()) continue;
-    std::error_code error;
-    relative[path] =
-        std::filesystem::absolute(path, error).lexically_normal().lexically_relative(folder);
+    relative[path] = PathFrom(folder, path);
     out.files.insert(relative[path]);
   }
   const bool has_input = std::ranges::contains(paths, std::string());

@@ -18,6 +18,11 @@ std::string FolderOf(const std::string& file) {
   return std::filesystem::path(file).parent_path().string();
 }
 
+std::string PathFrom(const std::string& folder, const std::string& path) {
+  std::error_code error;
+  return std::filesystem::absolute(path, error).lexically_normal().lexically_relative(folder);
+}
+
 Status MakeAbsolute(Node* path, const Scope& scope) {
   std::string& text = path->scalar;
   if (text.starts_with('~')) {

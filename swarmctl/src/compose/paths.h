@@ -12,6 +12,8 @@ namespace swarm::ctl::compose {
 std::string CleanPath(const std::string& path);
 std::string JoinPath(const std::string& folder, const std::string& path);
 std::string FolderOf(const std::string& file);
+// Returns the way from the absolute `folder` to `path`, which may start at the current folder.
+std::string PathFrom(const std::string& folder, const std::string& path);
 
 // Makes the scalar an absolute path. ~ stands for HOME. An absolute path stays as written.
 Status MakeAbsolute(Node* path, const Scope& scope);

@@ -16,6 +16,7 @@
 #include "compose/profiles.h"
 #include "compose/scalars.h"
 #include "compose/value_files.h"
+#include "output/words.h"
 
 namespace swarm::ctl::compose {
 namespace {
@@ -66,6 +67,7 @@ class ProjectReader {
     if (paths.empty()) return paths;
     const std::string folder = FolderOfFirst(paths);
     if (reads_dot_env_ && folder != first_folder) {
+      dot_env_folders_.push_back(folder);
       SWARM_ASSIGN_OR_RETURN(scope_.lookup, files_.AddDotEnv(scope_.lookup, folder));
     }
     return paths;
@@ -73,6 +75,7 @@ class ProjectReader {
 
   Result<Project> Read(bool only_name) {
     SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> paths, ChooseFiles());
+    if (paths.empty() || only_name) SWARM_RETURN_IF_ERROR(missing_file_);
     if (paths.empty())
       return Status(Code::kNotFound, "there is no compose.yaml here; name a file with -c");
     std::vector<Node> documents;
@@ -84,6 +87,11 @@ class ProjectReader {
     Project project;
     SWARM_RETURN_IF_ERROR(ChooseName(documents, &project));
     if (only_name) return project;
+    SWARM_RETURN_IF_ERROR(AddStoredVariables(project.name));
+    // The files may use the name as a variable.
+    scope_.lookup = [outside = scope_.lookup, name = project.name](const std::string& variable) {
+      return variable == kNameVariable ? std::optional(name) : outside(variable);
+    };
     SWARM_ASSIGN_OR_RETURN(project.root,
                            Loader(&files_, &context_).Load(std::move(documents), scope_));
     SWARM_RETURN_IF_ERROR(CheckRequiredKeys(project.root, FileSchema(), ""));
@@ -101,10 +109,17 @@ class ProjectReader {
     SWARM_RETURN_IF_ERROR(RefuseUnsupportedKeys(&project.root));
     project.folder = scope_.folder;
     project.lookup = scope_.lookup;
+    project.variable_use = VariableUseOf(project.root, context_, has_stored_);
+    project.variable_use.unread = unread_;
     project.binds = std::move(context_.binds);
     project.files = files_.paths();
     project.warnings = Warnings();
     return project;
+  }
+
+  Status Explain(const Status& error) const {
+    if (unread_.code() != Code::kPermissionDenied) return error;
+    return {Code::kPermissionDenied, error.message() + " (" + unread_.message() + ")"};
   }
 
  private:
@@ -134,12 +149,56 @@ class ProjectReader {
     SWARM_ASSIGN_OR_RETURN(const bool disabled,
                            IsTurnedOn(environment, "COMPOSE_DISABLE_ENV_FILE"));
     reads_dot_env_ = names.empty() && !disabled;
-    std::vector<Node> paths;
-    paths.reserve(names.size());
-    for (const std::string& name : names) paths.push_back(TextNode(Located(name), {}));
-    SWARM_ASSIGN_OR_RETURN(scope_.lookup, reads_dot_env_ ? files_.AddDotEnv(environment, folder)
-                                                         : files_.AddVariables(environment, paths));
+    if (reads_dot_env_) dot_env_folders_.push_back(folder);
+    for (const std::string& name : names) variable_files_.push_back(TextNode(Located(name), {}));
+    std::vector<Node> present = variable_files_;
+    // A missing file is an error only once it is known that nothing is stored for it.
+    if (std::erase_if(present, [this](const Node& path) { return !files_.Exists(path.scalar); }) >
+        0)
+      missing_file_ = files_.AddVariables(environment, variable_files_).status();
+    SWARM_ASSIGN_OR_RETURN(scope_.lookup, reads_dot_env_
+                                              ? files_.AddDotEnv(environment, folder)
+                                              : files_.AddVariables(environment, present));
     return Status::Ok();
+  }
+
+  // The stored variables rank between the environment and the variable files. Those files are read
+  // again, because their values may use stored ones.
+  Status AddStoredVariables(const std::string& stack) {
+    variables::Stored stored;
+    if (sources_.stored_variables && !stack.empty()) {
+      SWARM_ASSIGN_OR_RETURN(stored, sources_.stored_variables(stack));
+    }
+    unread_ = stored.unread;
+    has_stored_ = !stored.files.empty();
+    files_.UseStored(std::move(stored.files), scope_.folder);
+    if (!has_stored_) return missing_file_;
+    const variables::Variables* own = files_.StoredFor(JoinPath(scope_.folder, variables::kDotEnv));
+    if (own != nullptr) WarnOfOverrides(*own);
+    context_.expansion = {};
+    context_.lookups.clear();
+    scope_.lookup =
+        own != nullptr ? variables::WithFallback(sources_.environment, *own) : sources_.environment;
+    SWARM_ASSIGN_OR_RETURN(scope_.lookup, files_.AddVariables(scope_.lookup, variable_files_));
+    for (const std::string& folder : dot_env_folders_) {
+      SWARM_ASSIGN_OR_RETURN(scope_.lookup, files_.AddDotEnv(scope_.lookup, folder));
+    }
+    return Status::Ok();
+  }
+
+  // Files compares .env itself.
+  void WarnOfOverrides(const variables::Variables& stored) {
+    std::vector<std::string> in_shell;
+    std::vector<std::string> in_files;
+    for (const auto& [name, value] : stored) {
+      if (scope_.lookup(name).value_or(value) == value) continue;
+      (sources_.environment(name) ? in_shell : in_files).push_back(name);
+    }
+    if (!in_files.empty() && !variable_files_.empty())
+      context_.warnings.push_back(StaleText("--env-file", in_files));
+    if (in_shell.empty()) return;
+    context_.warnings.push_back("the shell's variables override the stored values of " +
+                                Shortened(Join(in_shell, ", "), 200));
   }
 
   std::vector<std::string> FindUsualFiles() {
@@ -166,16 +225,13 @@ class ProjectReader {
     return paths;
   }
 
-  // Sets the project's name. This runs before the files are read in full, because the files may use
-  // the name as a variable.
+  // Sets the project's name. This runs before the files are read in full, because their variables
+  // depend on the name.
   Status ChooseName(const std::vector<Node>& documents, Project* project) {
     const bool is_given = !sources_.name.empty();
     SWARM_ASSIGN_OR_RETURN(project->naming,
                            ReadNaming(documents, scope_.folder, scope_.lookup, is_given));
     project->name = is_given ? sources_.name : project->naming.own;
-    scope_.lookup = [outside = scope_.lookup, name = project->name](const std::string& variable) {
-      return variable == kNameVariable ? std::optional(name) : outside(variable);
-    };
     return Status::Ok();
   }
 
@@ -235,11 +291,21 @@ class ProjectReader {
   Files files_;
   Scope scope_;
   bool reads_dot_env_ = false;
+  std::vector<std::string> dot_env_folders_;
+  std::vector<Node> variable_files_;  // those that are named in place of .env
+  Status missing_file_;               // the error of one of them
+  bool has_stored_ = false;
+  Status unread_;
 };
 
 }  // namespace
 
-Result<Project> ReadProject(const Sources& sources) { return ProjectReader(sources).Read(false); }
+Result<Project> ReadProject(const Sources& sources) {
+  ProjectReader reader(sources);
+  auto project = reader.Read(false);
+  if (!project.ok()) return reader.Explain(project.status());
+  return project;
+}
 
 Result<std::string> ReadProjectName(const Sources& sources) {
   SWARM_ASSIGN_OR_RETURN(const Project project, ProjectReader(sources).Read(true));

@@ -9,9 +9,10 @@
 
 #include "compose/naming.h"
 #include "compose/origins.h"
+#include "compose/variable_use.h"
 #include "config/tree.h"
 #include "swarm/status.h"
-#include "variables/interpolation.h"
+#include "variables/stored.h"
 
 namespace swarm::ctl::compose {
 
@@ -36,6 +37,8 @@ struct Sources {
   // The absolute folder against which relative `files` are resolved. If empty, the current folder.
   std::string folder;
   variables::Lookup environment;
+  // Asks the cluster, once the stack's name is known. May be null.
+  std::function<Result<variables::Stored>(const std::string& stack)> stored_variables;
   // An error counts as a missing file if it is kNotFound or has the cause kNoSuchFile.
   std::function<Result<std::string>(const std::string& path)> read;
 };
@@ -89,8 +92,9 @@ struct Project {
   std::string service;
   // The absolute folder against which relative paths were resolved.
   std::string folder;
-  // Looks a variable up in the environment, then in .env.
+  // Looks a variable up in the environment, then among the stored variables, then in .env.
   variables::Lookup lookup;
+  VariableUse variable_use;
   WrittenBinds binds;
   // The key of a service that mounts it writable, by source. Inactive profiles count too.
   std::map<std::string, std::string> written_sources;
@@ -101,7 +105,8 @@ struct Project {
 };
 
 // An error with a known position begins with "file:line:column: ". The code is kNotFound only if no
-// file was named and no default file exists. Keys that the schema refuses are errors.
+// file was named and no default file exists. Keys that the schema refuses are errors. The code is
+// kPermissionDenied if the stored variables might have prevented the error, but are hidden.
 Result<Project> ReadProject(const Sources& sources);
 // Returns Project::name. It does not check the files' other keys, so it needs fewer variables.
 Result<std::string> ReadProjectName(const Sources& sources);

@@ -36,12 +36,21 @@ Status ReadEnvFiles(const Node& list, Node* service, const Scope& scope, Files* 
   for (const Node& item : list.items) {
     const Node& path = *item.Find("path");
     const bool optional = ScalarOf(item, "required") == "false";
-    if (optional && (path.scalar.empty() || !files->Exists(path.scalar))) continue;
+    variables::Lookups& recent = context->expansion.recent;
+    if (const variables::Lookups* of_path = context->LookupsAt(path.place))
+      recent.given.insert_range(of_path->given);
+    if (path.scalar.empty() && optional) continue;
     if (path.scalar.empty()) return ErrorAt(path.place, "env_file names no file");
     const auto format = ScalarOf(item, "format") == "raw" ? variables::EnvFormat::kRaw
                                                           : variables::EnvFormat::kCompose;
-    SWARM_RETURN_IF_ERROR(files->ReadVariables(path.scalar, path.place, format, outside, &values));
+    const std::size_t before = context->expansion.statements;
+    if (!optional || files->HasVariables(path.scalar))
+      SWARM_RETURN_IF_ERROR(
+          files->ReadVariables(path.scalar, path.place, format, outside, &values));
+    (context->expansion.statements > before ? recent.given : recent.lacking)
+        .insert(std::string(kEnvFileMark) + files->InProject(path.scalar));
   }
+  context->NoteLookups(list.place);
   return AddMissingEntries(std::move(values), list.place, "environment", service, context);
 }
 
@@ -54,6 +63,7 @@ Status ReadLabelFiles(const Node& list, Node* service, Files* files, Context* co
     SWARM_RETURN_IF_ERROR(files->ReadVariables(path.scalar, path.place,
                                                variables::EnvFormat::kCompose, nothing, &values));
   }
+  context->expansion.recent = {};
   return AddMissingEntries(std::move(values), list.place, "labels", service, context);
 }
 

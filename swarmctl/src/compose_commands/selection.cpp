@@ -25,6 +25,11 @@ Result<Selection> ReadFiles(Invocation& run) {
     out.project = std::move(*project);
     return out;
   }
+  // A viewer cannot read the stored variables, which the files may need.
+  if (project.status().code() == Code::kPermissionDenied) {
+    SWARM_ASSIGN_OR_RETURN(out.stack, compose::ReadProjectName(sources));
+    return out;
+  }
   out.stack = sources.environment("COMPOSE_PROJECT_NAME").value_or("");
   if (!out.stack.empty()) return out;
   if (project.status().code() != Code::kNotFound)

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "convert/conversion.h"
+#include "convert/service_size.h"
 #include "model/service.h"
 #include "output/words.h"
 
@@ -150,6 +151,7 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   stack.folder = project.folder;
   stack.written_sources = project.written_sources;
   stack.origins = project.origins;
+  stack.variable_use = project.variable_use;
   stack.warnings = project.warnings;
   DeclareObjects(all);
   Drafts drafts;
@@ -158,6 +160,7 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
     ServiceDraft service{entry.key, Fields(entry.value)};
     service.out.place = entry.place.ToString();
     SWARM_RETURN_IF_ERROR(ConvertService(all, service));
+    SWARM_RETURN_IF_ERROR(CheckServiceSize(entry.key, service.out));
     if (const std::string& name = service.out.spec.annotations().name(); !names.insert(name).second)
       return service.fields.Error("two services would be called " + name +
                                   ", because a dot becomes a hyphen; rename one");

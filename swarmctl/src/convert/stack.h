@@ -138,6 +138,8 @@ struct StackService {
   bool has_rollback_order = false;
   // For a service with `pre_start`, and for each of its steps: that service's key. Otherwise empty.
   std::string pre_start_of;
+  // For a service with `pre_start`: whether its first job has its image, and fills its volumes.
+  bool is_filled_by_steps = false;
   // For a step: the paths at which it expects the anonymous volumes of its service.
   std::vector<std::string> lent_paths;
   // The keys of the services whose volumes it mounts by `volumes_from`, directly or not.
@@ -148,6 +150,7 @@ struct Stack {
   std::string name;
   std::string folder;  // the project's folder
   compose::Origins origins;
+  compose::VariableUse variable_use;
   std::map<std::string, std::string> written_sources;  // as in compose::Project
   // All these maps are indexed by the key in the file. As with Docker's client, `networks` has only
   // the networks that services use.

@@ -26,6 +26,7 @@
 #include "stacks/copy_calls.h"
 #include "stacks/data_plan.h"
 #include "stacks/deleted_services.h"
+#include "stacks/lacking_variables.h"
 #include "stacks/lifecycle_defaults.h"
 #include "stacks/live_mounts.h"
 #include "stacks/plan.h"
@@ -164,6 +165,7 @@ class Deployment {
     // An empty list may mean that the user's grant does not cover the stack, because a grant sees
     // only the services of its own stacks.
     if (stored_.services().empty()) SWARM_RETURN_IF_ERROR(CheckGrantCovers(run_, stack_.name));
+    SWARM_RETURN_IF_ERROR(GuardVariables(stored_, &stack_));
     if (run_.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run_, stack_.name));
     SWARM_ASSIGN_OR_RETURN(facts_, ReadMountFacts(run_, stack_));
     if (run_.flags.Bool("together") && !facts_.has_data_rules())

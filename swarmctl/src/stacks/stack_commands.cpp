@@ -22,6 +22,7 @@
 #include "stacks/former_name.h"
 #include "stacks/remove.h"
 #include "stacks/stack_table.h"
+#include "stacks/stored_variables.h"
 #include "storage/volume_notices.h"
 #include "tasks/logs.h"
 #include "tasks/task_table.h"
@@ -61,9 +62,20 @@ compose::Sources SourcesOf(Invocation& run) {
     const char* value = std::getenv(name.c_str());
     return value ? std::optional<std::string>(value) : std::nullopt;
   };
+  out.stored_variables = [&run](const std::string& stack) {
+    return FetchStoredVariables(run, stack);
+  };
   for (std::string& file : out.files) {
     if (file == "-") file.clear();
   }
+  return out;
+}
+
+compose::Sources OfflineSourcesOf(Invocation& run) {
+  compose::Sources out = SourcesOf(run);
+  out.stored_variables = [&run](const std::string& stack) -> Result<variables::Stored> {
+    return TryStoredVariables(run, stack);
+  };
   return out;
 }
 
@@ -79,8 +91,8 @@ std::vector<FlagSpec> FileAndDeployFlags() {
 Status InOneLine(const Status& error) { return error.WithMessage(Escaped(error.message())); }
 
 // `fallback` is the stack's name if neither the files nor the folder provide a name.
-Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, compose::Project* project) {
-  compose::Sources sources = SourcesOf(run);
+Result<convert::Stack> ReadStack(Invocation& run, compose::Sources sources, const char* fallback,
+                                 compose::Project* project) {
   if (!run.arguments.empty()) sources.name = run.arguments[0];
   auto read = compose::ReadProject(sources);
   if (read.status().code() == Code::kNotFound) {
@@ -96,7 +108,7 @@ Status Config(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("config"));
   compose::Project project;
   // Any name will do for checking that the project can be deployed.
-  SWARM_RETURN_IF_ERROR(ReadStack(run, "stack", &project).status());
+  SWARM_RETURN_IF_ERROR(ReadStack(run, OfflineSourcesOf(run), "stack", &project).status());
   run.out += compose::ToYaml(project.root);
   return Status::Ok();
 }
@@ -104,7 +116,7 @@ Status Config(Invocation& run) {
 Status Deploy(Invocation& run) {
   if (run.arguments.size() > 1) return run.Misused("deploy takes one stack");
   compose::Project project;
-  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ReadStack(run, "", &project));
+  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ReadStack(run, SourcesOf(run), "", &project));
   SWARM_RETURN_IF_ERROR(CheckFormerName(run, project.naming, &stack));
   if (run.arguments.empty() && project.naming.is_from_folder()) {
     run.err += Escaped("The stack is named " + stack.name + ", after its folder") + "\n";

@@ -15,6 +15,8 @@ std::vector<FlagSpec> ComposeFileFlags();
 // Returns the Compose files, variable files and profiles that the flags select. The result keeps a
 // reference to `run`. Its `name` is empty unless `swarmctl compose` was given one.
 compose::Sources SourcesOf(Invocation& run);
+// The same for a command that only shows the files, and so can do without the stored variables.
+compose::Sources OfflineSourcesOf(Invocation& run);
 // Converts the project, and prints its warnings.
 Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project);
 

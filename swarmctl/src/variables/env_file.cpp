@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -91,6 +92,7 @@ class EnvFileParser {
       } else if (rest_.empty() || rest_.starts_with('#')) {
         Take("\n");
       } else {
+        ++expansion_->statements;
         SWARM_RETURN_IF_ERROR(format == EnvFormat::kRaw ? RawStatement() : Statement());
       }
     }
@@ -226,6 +228,16 @@ class EnvFileParser {
 };
 
 }  // namespace
+
+Lookup WithFallback(Lookup first, Variables values) {
+  return [first = std::move(first),
+          values = std::make_shared<const Variables>(std::move(values))](const std::string& name) {
+    std::optional<std::string> value = first(name);
+    if (const auto found = values->find(name); !value && found != values->end())
+      value = found->second;
+    return value;
+  };
+}
 
 Status ReadEnvFile(std::string_view bytes, const std::string& file, EnvFormat format,
                    const Lookup& outside, Expansion* expansion, Variables* variables) {

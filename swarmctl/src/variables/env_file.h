@@ -12,6 +12,9 @@ namespace swarm::ctl::variables {
 
 using Variables = std::map<std::string, std::string>;
 
+// Returns a lookup that tries `first`, and then `values`.
+Lookup WithFallback(Lookup first, Variables values);
+
 enum class EnvFormat {
   kCompose,  // with quotes, escapes, comments after values, and interpolation
   kRaw,      // `format: raw`: a value is the rest of its line

@@ -78,6 +78,7 @@ class Interpolator {
       out->append(*value);
     } else {
       expansion_->unset.insert(name);
+      expansion_->recent.unset.insert(name);
     }
     return Status::Ok();
   }
@@ -101,7 +102,9 @@ class Interpolator {
     const char operation = rest.front();
     rest.remove_prefix(1);
 
+    const bool was_given = expansion_->recent.given.contains(name);
     SWARM_ASSIGN_OR_RETURN(const auto value, LookUp(name, lookup_, expansion_));
+    if (operation == '-' && value == rest && !was_given) expansion_->recent.given.erase(name);
     const bool set = value && !(empty_is_unset && value->empty());
     if (operation == '+') return set ? Append(rest, depth, out) : Status::Ok();
     if (set) {
@@ -131,6 +134,8 @@ Result<std::optional<std::string>> LookUp(const std::string& name, const Lookup&
                                           Expansion* expansion) {
   std::optional<std::string> value = lookup(name);
   if (value) expansion->bytes += value->size();
+  if (!value) expansion->recent.lacking.insert(name);
+  if (value && !value->empty()) expansion->recent.given.insert(name);
   if (expansion->bytes > kMaxExpandedBytes) {
     return Bad("with variable " + name + ", the variables of the project expand to more than " +
                IecBytes(kMaxExpandedBytes) + "; put large values into configs or secrets");

@@ -21,8 +21,19 @@ inline constexpr std::size_t kMaxExpandedBytes = std::size_t{64} << 20;
 // The most levels of ${A:-${B:-...}}.
 inline constexpr int kMaxNesting = 32;
 
+// The names of the variables that some texts have asked for.
+struct Lookups {
+  std::set<std::string> given;    // with a value that is neither empty nor their default
+  std::set<std::string> lacking;  // not set
+  std::set<std::string> unset;    // not set, and without a default
+};
+
 // The state that all interpolations of one project share.
 struct Expansion {
+  // The lookups since the caller last took them.
+  Lookups recent;
+  // The number of variables that env files have named.
+  std::size_t statements = 0;
   // The variables that were used without a default and are not set. The caller warns of them.
   std::set<std::string> unset;
   // The size of all values that were looked up.

@@ -1,0 +1,13 @@
+// A deployment never takes a value from a service only because this machine lacks a variable.
+// Each service notes in a label which variables and env files gave it values.
+#pragma once
+
+#include "convert/stack.h"
+
+namespace swarm::ctl {
+
+// Fails if one of the `deployed` services has a value from a variable or env file that is lacking
+// now. Otherwise it gives the services of `stack` the label.
+Status GuardVariables(const pb::ListServicesResponse& deployed, convert::Stack* stack);
+
+}  // namespace swarm::ctl
