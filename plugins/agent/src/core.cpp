@@ -81,7 +81,7 @@ void Core::Start(Function<void(Status)> done) {
                     volumes_,
                     volume_users,
                     [this](const std::string& id, const pb::TaskStatus& s) {
-                      reporter_->Report(id, s);
+                      reporter_->Report(id, s, worker_ && worker_->AwaitsClient(id));
                       if (!s.err().empty() && !IsTerminal(s.state())) DescribeSoon();
                     },
                     [this](const std::string& id) { reporter_->Forget(id); },

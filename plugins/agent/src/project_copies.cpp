@@ -59,6 +59,7 @@ std::shared_ptr<ProjectCopies> ProjectCopies::For(const pb::Task& task, Parts pa
   if (const std::string* round = workload.TextOf(option::kRemounts)) out->service_ += "#" + *round;
   out->task_id_ = task.id();
   out->is_job_ = workload.IsJob();
+  out->is_one_off_ = workload.IsOneOff();
   out->copies_ = std::move(copies);
   return out;
 }
@@ -190,7 +191,9 @@ std::optional<ProjectCopies::Copy> ProjectCopies::CopyOfOthers(const Copy& own) 
 
 Async<Status> ProjectCopies::AfterExit(TaskRunner& task) {
   const pb::TaskState state = task.status().state();
-  if (!has_started_ || (is_job_ ? state == pb::COMPLETE : state != pb::FAILED)) co_return {};
+  // No release has the files of a one-off job, so the other tasks always get their own back.
+  const bool stays = !is_one_off_ && (is_job_ ? state == pb::COMPLETE : state != pb::FAILED);
+  if (!has_started_ || stays) co_return {};
   Status status;
   is_undoing_ = true;
   for (const Copy& own : copies_) {

@@ -66,6 +66,7 @@ class ProjectCopies final : public TaskStep {
   std::string service_;  // delivers each copy once
   std::string task_id_;
   bool is_job_ = false;
+  bool is_one_off_ = false;
   std::vector<Copy> copies_;
   std::map<std::string, std::string> sources_;  // by target
   Status status_{Code::kUnavailable, ""};

@@ -16,7 +16,7 @@ constexpr Duration kTimeout = std::chrono::seconds(30);
 
 }  // namespace
 
-void Reporter::Report(const std::string& task_id, const pb::TaskStatus& status) {
+void Reporter::Report(const std::string& task_id, const pb::TaskStatus& status, bool is_awaited) {
   auto [slot, fresh] = pending_.try_emplace(task_id, status);
   if (fresh) {
     order_.push_back(task_id);
@@ -24,7 +24,8 @@ void Reporter::Report(const std::string& task_id, const pb::TaskStatus& status) 
     slot->second = status;
   }
   // Even without a delay, the reports of one turn of the loop share a call.
-  SendAfter(status.state() < pb::RUNNING && status.err().empty() ? delay_ : Duration::zero());
+  const bool may_wait = !is_awaited && status.state() < pb::RUNNING && status.err().empty();
+  SendAfter(may_wait ? delay_ : Duration::zero());
 }
 
 void Reporter::SendAfter(Duration delay) {

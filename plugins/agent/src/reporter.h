@@ -26,8 +26,9 @@ class Reporter : public std::enable_shared_from_this<Reporter> {
   Reporter(Loop& loop, std::weak_ptr<Loop> weak_loop, Logger log, Duration delay)
       : loop_(loop), weak_loop_(std::move(weak_loop)), log_(std::move(log)), delay_(delay) {}
 
-  // Replaces what is queued for the task, unless that has a higher state.
-  void Report(const std::string& task_id, const pb::TaskStatus& status);
+  // Replaces what is queued for the task, unless that has a higher state. A status that
+  // `is_awaited` is sent without delay.
+  void Report(const std::string& task_id, const pb::TaskStatus& status, bool is_awaited = false);
   // No more of this task.
   void Forget(const std::string& task_id);
 

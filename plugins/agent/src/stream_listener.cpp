@@ -1,7 +1,9 @@
 #include "stream_listener.h"
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
+#include <ranges>
 
 #include "stream_server.h"
 #include "swarmd/v1/task_streams.calls.h"
@@ -73,14 +75,28 @@ void StreamListener::Attach(const std::string& order_id) {
     admitted_.insert(key);
     return parts_.find_controller(task_id);
   };
-  const auto stream = std::make_shared<StreamServer>(
-      StreamServer::Parts{parts_.loop, parts_.weak_loop, orders_.channel(), admit,
-                          std::ref(parts_.serve_volumes), [this, key] {
-                            admitted_.erase(key);
-                            streams_.erase(key);
-                          }});
+  const auto stream = std::make_shared<StreamServer>(StreamServer::Parts{
+      parts_.loop, parts_.weak_loop, orders_.channel(), admit, std::ref(parts_.serve_volumes),
+      [this, key] {
+        admitted_.erase(key);
+        detached_.erase(key);
+        streams_.erase(key);
+      },
+      std::bind_front(&StreamListener::Detach, this, key)});
   streams_.emplace(key, stream);
   stream->Attach(order_id);
+}
+
+Status StreamListener::Detach(std::uint64_t key, const std::string& task_id) {
+  if (std::cmp_greater_equal(std::ranges::count(detached_ | std::views::values, task_id),
+                             kMaxDetachedPerTask)) {
+    return {Code::kResourceExhausted,
+            "task " + task_id + " runs " + std::to_string(kMaxDetachedPerTask) +
+                " detached commands, which is its limit\nend some and try again"};
+  }
+  admitted_.erase(key);
+  detached_.emplace(key, task_id);
+  return Status::Ok();
 }
 
 void StreamListener::End() { Begin(nullptr); }
@@ -89,6 +105,7 @@ void StreamListener::Close() {
   End();
   streams_.clear();
   admitted_.clear();
+  detached_.clear();
 }
 
 }  // namespace swarm::agent

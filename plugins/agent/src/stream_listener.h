@@ -31,6 +31,7 @@ namespace swarm::agent {
 class StreamServer;
 
 inline constexpr std::size_t kMaxTaskStreams = 256;
+inline constexpr std::size_t kMaxDetachedPerTask = 64;
 
 class StreamListener : public std::enable_shared_from_this<StreamListener> {
  public:
@@ -60,6 +61,7 @@ class StreamListener : public std::enable_shared_from_this<StreamListener> {
   // Returns null once every manager has been tried in this round.
   std::shared_ptr<Channel> NextManager();
   void Attach(const std::string& order_id);
+  Status Detach(std::uint64_t key, const std::string& task_id);
 
   Parts parts_;
   std::shared_ptr<Channel> session_;  // null without a session
@@ -70,6 +72,8 @@ class StreamListener : public std::enable_shared_from_this<StreamListener> {
   std::uint64_t next_key_ = 0;
   std::map<std::uint64_t, std::shared_ptr<StreamServer>> streams_;
   std::set<std::uint64_t> admitted_;  // the streams that count towards the limit
+  // The task of each detached command. These have their own limit, so they keep nobody out.
+  std::map<std::uint64_t, std::string> detached_;
 };
 
 }  // namespace swarm::agent

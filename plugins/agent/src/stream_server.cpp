@@ -59,7 +59,10 @@ void StreamServer::Attach(const std::string& order_id) {
 
 void StreamServer::Serve(std::shared_ptr<task_link::FrameStream> link) {
   link_ = std::move(link);
-  link_->Start(Bind(weak_from_this(), [this](const Status&) { parts_.ended(); }));
+  link_->Start(Bind(weak_from_this(), [this](const Status&) {
+    link_ended_ = true;
+    EndIfUnused();
+  }));
   link_->Read(Bind(weak_from_this(), [this](const task_link::Frame& first) {
     if (const Status refused = Open(first.request()); !refused.ok()) Finish(refused);
   }));
@@ -86,6 +89,8 @@ Status StreamServer::Open(const task_link::Request& first) {
   }
   if (first.has_exec()) {
     SWARM_ASSIGN_OR_RETURN(auto* exec, InterfaceOf<TaskExec>(controller, id, "run commands in it"));
+    if (first.exec().command_size() > 1 && first.exec().command(0) == jobs::kDetachProgram)
+      return OpenDetached(first, *exec);
     exec->Exec(OptionsOf(first.exec()), std::move(opened));
     return Status::Ok();
   }
@@ -113,6 +118,46 @@ Status StreamServer::Open(const task_link::Request& first) {
             "the node of task " + id + " is too old for this: upgrade swarmd there"};
   }
   return Status::Ok();
+}
+
+Status StreamServer::OpenDetached(const task_link::Request& first, TaskExec& exec) {
+  if (!parts_.detach) return {Code::kPermissionDenied, "only a manager may detach a command"};
+  SWARM_RETURN_IF_ERROR(parts_.detach(first.task_id()));
+  ExecOptions options = OptionsOf(first.exec());
+  options.command.erase(options.command.begin());
+  options.standard_input = false;
+  exec.Exec(std::move(options), Bind(parts_.weak_loop, weak_from_this(),
+                                     [this](Result<std::unique_ptr<TaskStream>> stream) {
+                                       OnDetached(std::move(stream));
+                                     }));
+  return Status::Ok();
+}
+
+// A command runs only while its stream exists, so this server outlives its link.
+void StreamServer::OnDetached(Result<std::unique_ptr<TaskStream>> opened) {
+  if (!opened.ok()) return Fail(opened.status());
+  stream_ = std::move(*opened);
+  runs_detached_ = true;
+  task_link::Frame frame;
+  frame.mutable_response()->set_started(true);
+  link_->Send(frame, nullptr);
+  frame.mutable_response()->Clear();
+  frame.mutable_response()->set_end_of_output(true);
+  link_->Send(std::move(frame), nullptr);
+  Finish(Status::Ok());
+  DropOutput();
+}
+
+void StreamServer::DropOutput() {
+  stream_->Read(Bind(parts_.weak_loop, weak_from_this(), [this](const Result<StreamChunk>& chunk) {
+    if (chunk.ok() && !chunk->end) return DropOutput();
+    runs_detached_ = false;
+    EndIfUnused();
+  }));
+}
+
+void StreamServer::EndIfUnused() {
+  if (link_ended_ && !runs_detached_) parts_.ended();
 }
 
 void StreamServer::OnVolumeAnswer(Result<VolumeAnswer> answer) {

@@ -26,6 +26,8 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
     Function<Result<Controller*>(const std::string& task_id)> admit;
     Function<void(const NodeVolumeRequest&, VolumeCalls::Answered)> serve_volumes;
     Function<void()> ended;  // tells the owner to release this server
+    // Lets the task's command outlive its client, within the task's limit. May be null.
+    Function<Status(const std::string& task_id)> detach = nullptr;
   };
   explicit StreamServer(Parts parts) : parts_(std::move(parts)) {}
 
@@ -35,6 +37,10 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
 
  private:
   Status Open(const task_link::Request& first);
+  Status OpenDetached(const task_link::Request& first, TaskExec& exec);
+  void OnDetached(Result<std::unique_ptr<TaskStream>> opened);
+  void DropOutput();
+  void EndIfUnused();
   void OnVolumeAnswer(Result<VolumeAnswer> answer);
   void SendVolumes(std::vector<NodeVolume> all, std::size_t next);
   void OnPathInfo(const Result<PathInfo>& info);
@@ -57,6 +63,8 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
   bool input_ended_ = false;  // also set when the task accepts no more input
   bool output_ended_ = false;
   bool finished_ = false;
+  bool link_ended_ = false;
+  bool runs_detached_ = false;
 };
 
 }  // namespace swarm::agent

@@ -551,6 +551,12 @@ std::string Worker::ServiceNameOf(const std::string& id) const {
   return found == tasks_.end() ? "" : found->second.Parse().service_annotations().name();
 }
 
+bool Worker::AwaitsClient(const std::string& id) const {
+  const auto found = tasks_.find(id);
+  return found != tasks_.end() && found->second.status.state() == pb::STARTING &&
+         model::Of(found->second.Parse()).NeedsClient();
+}
+
 void Worker::ReportIfMissed(const pb::Task& stored) {
   const auto found = tasks_.find(stored.id());
   if (found == tasks_.end()) return;

@@ -109,6 +109,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   UsageSources UsageSourcesOfTasks() const;
   // Empty if this node does not have the task.
   std::string ServiceNameOf(const std::string& id) const;
+  // Whether the task is ready for a client of `swarmctl run`, without which it does not start.
+  bool AwaitsClient(const std::string& id) const;
 
   std::vector<std::string> TaskIds() const override;
   std::optional<LogTask> FindTask(const std::string& id) const override;

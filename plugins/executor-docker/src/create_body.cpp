@@ -174,7 +174,7 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (spec.tty()) body["Tty"] = true;
   if (spec.open_stdin()) body["OpenStdin"] = true;
   // The end of the client's input is that of the command's.
-  if (spec.open_stdin() && model::Of(task).IsOneOff()) body["StdinOnce"] = true;
+  if (spec.open_stdin() && model::Of(task).NeedsClient()) body["StdinOnce"] = true;
   if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck());
   AddPorts(task, &body);
   if (context.gate) AddGate(task, *context.gate, &body);

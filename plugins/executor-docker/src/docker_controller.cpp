@@ -132,7 +132,7 @@ void DockerController::ExecPrivileged(ExecOptions options, StreamOpened opened) 
 
 void DockerController::Attach(TerminalSize size, StreamOpened opened) noexcept {
   Post([this, size, opened = std::move(opened)]() mutable {
-    if (!model::Of(*task_).IsOneOff() || handle_->client) return opened(AwaitsNoClient());
+    if (!model::Of(*task_).NeedsClient() || handle_->client) return opened(AwaitsNoClient());
     auto container = core_->Running(*handle_, RunState::kCreated);
     if (!container.ok()) return opened(container.status());
     const pb::ContainerSpec& spec = task_->spec().container();

@@ -77,7 +77,7 @@ bool Ended(const ContainerView& view) {
 }
 
 bool LacksClient(const Handle& handle) {
-  return model::Of(*handle.task).IsOneOff() && !(handle.client && handle.client->connected);
+  return model::Of(*handle.task).NeedsClient() && !(handle.client && handle.client->connected);
 }
 
 // The engine tells of no further checks of an unhealthy container.

@@ -14,7 +14,7 @@ constexpr Duration kKeepEnded = std::chrono::seconds(10);
 constexpr Duration kKeepWaiting = std::chrono::minutes(1);
 
 // Returns how long the job may stay in its current state, or zero (no limit) while it is working. A
-// running task has a client, because otherwise its node would have killed it.
+// running task is detached or has a client, because otherwise its node would have killed it.
 Duration IdleLimitOf(const Reader& store, const std::string& service_id) {
   Duration limit = kKeepWaiting;
   (void)store.FindTasks(By::Service(service_id), [&](const TaskPtr& task) {

@@ -125,7 +125,7 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   out->run_settings.keeps_unhealthy = service.KeepsUnhealthyTask(
       !conditions::NoteOf(task.annotations(), conditions::SlotNote::kLastAttempt).empty());
   out->run_settings.may_complete = service.Value(option::kMayComplete);
-  out->run_settings.one_off = service.IsOneOff();
+  out->run_settings.one_off = service.NeedsClient();
   out->run_settings.has_pre_stop = service.Has(option::kPreStop);
   out->run_settings.terminal = container.tty();
   out->run_settings.health = !plan.health.command.empty();
