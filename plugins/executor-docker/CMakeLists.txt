@@ -6,7 +6,7 @@ swarm_add_plugin(executor-docker
           src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/pinned_image.cpp src/prepare.cpp
           src/puller.cpp src/reservations.cpp src/run.cpp src/shared_namespaces.cpp src/spec_check.cpp
           src/stop.cpp src/sweep.cpp src/image_loader.cpp src/access.cpp src/archives.cpp
-          src/exec.cpp src/engine_volumes.cpp src/engine_images.cpp
+          src/exec.cpp src/engine_volumes.cpp src/engine_images.cpp src/added_images.cpp
           src/engine_networks.cpp src/container_name.cpp src/compose_containers.cpp
   LINK swarm_jobs swarm_model swarm_slots swarm_task_output swarm_engine_client swarm_images_role swarm_spec swarm_privileges swarm_attachment
        swarm_base swarm_coroutines swarm_registry swarm_task_io swarm_disk_volumes swarm_name_files swarm_tar)

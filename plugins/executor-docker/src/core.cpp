@@ -45,15 +45,20 @@ void Core::Start(engine::Client& client) {
   volumes_ = std::make_unique<EngineVolumes>(parts_.runtime, loop_, pump_, *link_,
                                              parts_.options.engine.address.local(),
                                              parts_.machine.state_dir);
-  puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options, parts_.machine.registries);
   if (!parts_.machine.state_dir.empty()) {
+    added_ =
+        std::make_unique<AddedImages>(*link_, parts_.runtime, parts_.log, parts_.machine.state_dir);
     compose_ = std::make_unique<ComposeContainers>(*link_, parts_.runtime, parts_.log,
                                                    parts_.machine.state_dir);
   }
+  puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options, parts_.machine.registries,
+                                     added_.get());
   if (parts_.machine.archives != nullptr) {
-    images_ = std::make_shared<EngineImages>(*parts_.machine.archives, *link_, compose_.get());
+    images_ = std::make_shared<EngineImages>(*parts_.machine.archives, *link_, compose_.get(),
+                                             added_.get());
     parts_.machine.archives->SetEngine(images_);
-    loader_ = std::make_unique<ImageLoader>(*parts_.machine.archives, *link_, parts_.runtime);
+    loader_ = std::make_unique<ImageLoader>(*parts_.machine.archives, *link_, parts_.runtime,
+                                            added_.get());
   }
   events_ = std::make_unique<EventStream>(EventStream::Parts{
       *link_, parts_.log, parts_.options, *random_,
@@ -83,6 +88,7 @@ void Core::Stop() {
   images_.reset();
   compose_.reset();
   loader_.reset();
+  added_.reset();
 }
 
 Result<RunningContainer> Core::Running(const Handle& handle, RunState state) {

@@ -220,6 +220,7 @@ class Core : public std::enable_shared_from_this<Core> {
   task_io::Pump pump_;
   std::unique_ptr<Link> link_;
   std::unique_ptr<EngineVolumes> volumes_;
+  std::unique_ptr<AddedImages> added_;  // null without a state folder
   std::unique_ptr<Puller> puller_;
   std::unique_ptr<ImageLoader> loader_;         // null without the plugin images
   std::unique_ptr<ComposeContainers> compose_;  // null without a state folder

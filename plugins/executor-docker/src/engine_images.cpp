@@ -41,11 +41,25 @@ void EngineImages::Describe(swarmd::v1::ListImagesRequest request,
       });
 }
 
-void EngineImages::RemoveCopies(Function<void(Result<std::vector<std::string>>)> done) noexcept {
-  loop_->Post([self = shared_from_this(), done = std::move(done)]() mutable {
-    self->has_listed_ = false;
-    self->link_.scope().Spawn(self->RemoveHeldCopies(), std::move(done));
-  });
+void EngineImages::RemoveImages(
+    swarmd::v1::ImageOrder order,
+    Function<void(Result<swarmd::v1::RemoveImagesResponse>)> done) noexcept {
+  loop_->Post(
+      [self = shared_from_this(), order = std::move(order), done = std::move(done)]() mutable {
+        self->link_.scope().Spawn(self->FollowOrder(std::move(order)), std::move(done));
+      });
+}
+
+Async<Result<swarmd::v1::RemoveImagesResponse>> EngineImages::FollowOrder(
+    swarmd::v1::ImageOrder order) {
+  swarmd::v1::RemoveImagesResponse out;
+  if (added_ != nullptr) {
+    SWARM_CO_ASSIGN_OR_RETURN(out, co_await added_->Remove(std::move(order)));
+  }
+  has_listed_ = false;
+  SWARM_CO_ASSIGN_OR_RETURN(const auto copies, co_await RemoveHeldCopies());
+  out.mutable_names()->Add(copies.begin(), copies.end());
+  co_return out;
 }
 
 Async<Result<swarmd::v1::EngineReport>> EngineImages::AskReport(

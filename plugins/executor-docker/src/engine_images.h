@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "added_images.h"
 #include "compose_containers.h"
 #include "coroutines/async.h"
 #include "images/archives.h"
@@ -22,13 +23,20 @@ std::vector<std::string> RegistryDigestsOf(const nlohmann::json& image, const st
 class EngineImages final : public images::Engine,
                            public std::enable_shared_from_this<EngineImages> {
  public:
-  // `compose` may be null.
-  EngineImages(images::Archives& archives, Link& link, ComposeContainers* compose)
-      : archives_(archives), link_(link), loop_(link.scope().loop()), compose_(compose) {}
+  // `compose` and `added` may be null.
+  EngineImages(images::Archives& archives, Link& link, ComposeContainers* compose,
+               AddedImages* added)
+      : archives_(archives),
+        link_(link),
+        loop_(link.scope().loop()),
+        compose_(compose),
+        added_(added) {}
 
   void Describe(swarmd::v1::ListImagesRequest request,
                 Function<void(Result<swarmd::v1::EngineReport>)> done) noexcept override;
-  void RemoveCopies(Function<void(Result<std::vector<std::string>>)> done) noexcept override;
+  void RemoveImages(
+      swarmd::v1::ImageOrder order,
+      Function<void(Result<swarmd::v1::RemoveImagesResponse>)> done) noexcept override;
 
   // Tries again to remove the copies that containers have held. The first call looks for copies
   // that were left behind before swarmd started.
@@ -36,11 +44,13 @@ class EngineImages final : public images::Engine,
 
  private:
   Async<Result<swarmd::v1::EngineReport>> AskReport(swarmd::v1::ListImagesRequest request);
+  Async<Result<swarmd::v1::RemoveImagesResponse>> FollowOrder(swarmd::v1::ImageOrder order);
 
   images::Archives& archives_;
   Link& link_;
   const std::shared_ptr<Loop> loop_;
   ComposeContainers* const compose_;
+  AddedImages* const added_;
   bool has_listed_ = false;
   std::set<std::string> to_remove_;  // tags
 };

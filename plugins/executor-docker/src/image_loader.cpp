@@ -126,6 +126,9 @@ Async<Status> ImageLoader::Load(Handle& handle, std::string id) {
   handle.Report("loading image " + image + " into the engine");
   const Status sent = co_await Send(std::move(archive->file));
   if (!sent.ok()) co_return sent;
+  // A tag that was made from a digest needs no record to be recognised.
+  if (added_ != nullptr && registry::WithoutDigest(image) == image)
+    (void)co_await added_->Note(tag, *before);
   const Result<std::string> after = co_await EngineId(tag);
   if (after.ok()) loaded_[tag] = {archive->id, *after};
   co_return after.status();

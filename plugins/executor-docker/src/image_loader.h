@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "added_images.h"
 #include "coroutines/async.h"
 #include "gate.h"
 #include "handle.h"
@@ -22,9 +23,11 @@ std::string EngineTagOf(const std::string& image);
 // Threading: [loop], but the destructor is [blocking].
 class ImageLoader {
  public:
-  ImageLoader(images::Archives& archives, Link& link, Runtime& runtime)
+  // `added` may be null.
+  ImageLoader(images::Archives& archives, Link& link, Runtime& runtime, AddedImages* added)
       : archives_(archives),
         link_(link),
+        added_(added),
         disk_(runtime.NewLoop("docker-images", LoopKind::kBlocking)) {}
   ~ImageLoader() { disk_->Stop(); }
 
@@ -49,6 +52,7 @@ class ImageLoader {
 
   images::Archives& archives_;
   Link& link_;
+  AddedImages* const added_;
   const std::shared_ptr<Loop> disk_;
   std::set<std::string> loading_;  // the tags of the images that are being loaded
   Gate load_ended_;

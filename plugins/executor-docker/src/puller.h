@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "added_images.h"
 #include "coroutines/async.h"
 #include "gate.h"
 #include "handle.h"
@@ -27,10 +28,14 @@ Status OutcomeOfStream(const engine::Reply& reply, const std::string& error);
 // Threading: [loop].
 class Puller {
  public:
-  // `registries` may be null.
+  // `registries` and `added` may be null.
   Puller(Link& link, Logger log, const DockerOptions& options,
-         const registry::NodeSettings* registries)
-      : link_(link), log_(std::move(log)), options_(options), registries_(registries) {}
+         const registry::NodeSettings* registries, AddedImages* added)
+      : link_(link),
+        log_(std::move(log)),
+        options_(options),
+        registries_(registries),
+        added_(added) {}
 
   // `image` is a valid reference. `auth` is the registry's, as the service's author gave it. The
   // pull ends when nobody waits for it any more. Unavailable if the engine is away: pull again
@@ -48,6 +53,7 @@ class Puller {
   const Logger log_;
   const DockerOptions& options_;
   const registry::NodeSettings* const registries_;
+  AddedImages* const added_;
   std::map<std::pair<std::string, std::string>, std::weak_ptr<Pulling>> pulls_;
 };
 

@@ -38,6 +38,7 @@ constexpr Duration kWarmUp = std::chrono::seconds(20);
 // A worker's reports make a manager ask a registry at most this often for one name.
 constexpr Duration kPullInterval = std::chrono::seconds(10);
 constexpr Duration kCopySweepInterval = std::chrono::minutes(30);
+constexpr Duration kEngineSweepInterval = std::chrono::minutes(1);
 constexpr Duration kPublishPoll = std::chrono::milliseconds(20);
 constexpr std::size_t kWorkersToTry = 4;
 // This many records fit into one transaction.
@@ -139,19 +140,35 @@ class CacheService final : public ComponentLogic {
     for (const std::string& manager : std::exchange(not_recovered_, {})) OrderKeep(manager);
     if (std::exchange(pins_changed_, false) && FindDisplaced() != displaced_) ReloadCatalog();
     FreeDiskSpace();
+    FreeDiskSpaceOfEngines();
     RemoveUnusedCopies();
     tick_ = context_.loop().After(kHeartbeatInterval, [this] { Tick(); });
+  }
+
+  static bool IsShortOfSpace(const std::string& node_id, const Reader& reader) {
+    const auto node = reader.Get<pb::Node>(node_id);
+    const auto held = node ? conditions::Of(*node) : conditions::Messages();
+    return held.contains(conditions::kLowDiskSpace) || held.contains(conditions::kDiskFull);
+  }
+
+  // A node's own store collects its garbage by itself, but an engine does not.
+  void FreeDiskSpaceOfEngines() {
+    if (context_.SteadyNow() < next_engine_sweep_) return;
+    next_engine_sweep_ = context_.SteadyNow() + kEngineSweepInterval;
+    const ViewPtr view = context_.Read();
+    std::vector<std::string> nodes = directory_.Nodes();
+    std::erase_if(nodes, [&](const std::string& id) {
+      return !directory_.HasEngine(id) || !IsShortOfSpace(id, *view);
+    });
+    if (!nodes.empty())
+      ExecuteRemoval(PlanEnginePrune(nodes, *view), [](const Result<Payload>&) {});
   }
 
   // Frees space on managers, each of which holds every loaded image. Removes one old tag at a time,
   // until no manager is short of disk space.
   void FreeDiskSpace() {
     const ViewPtr view = context_.Read();
-    const auto is_short = [&view](const std::string& id) {
-      const auto node = view->Get<pb::Node>(id);
-      const auto held = node ? conditions::Of(*node) : conditions::Messages();
-      return held.contains(conditions::kLowDiskSpace) || held.contains(conditions::kDiskFull);
-    };
+    const auto is_short = [&view](const std::string& id) { return IsShortOfSpace(id, *view); };
     if (std::ranges::none_of(directory_.managers(), is_short)) return;
     Removal removal = PlanOldestTag(catalog_, directory_, *view);
     if (removal.withdrawn.empty()) return;
@@ -628,6 +645,7 @@ class CacheService final : public ComponentLogic {
   std::unique_ptr<Timer> publish_poll_;
   std::set<std::string> unused_copies_;  // digests; see PlanUnusedCopies
   SteadyTime next_copy_sweep_;
+  SteadyTime next_engine_sweep_;
   std::unique_ptr<Timer> tick_;
   Handlers handlers_;
 };

@@ -92,10 +92,10 @@ void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
           });
     }
     case api::ImageOrder::kRemove:
-      return RemoveFrom(0, order, {}, AfterEngineCopies(std::move(done)));
+      return RemoveFrom(0, order, {}, AfterEngine(order, std::move(done)));
     case api::ImageOrder::kPrune:
       return store_.Prune(order->prune().all(),
-                          [done = AfterEngineCopies(std::move(done))](
+                          [done = AfterEngine(order, std::move(done))](
                               const Result<images::Removed>& removed) mutable {
                             if (!removed.ok()) return done(removed.status());
                             Reply reply;
@@ -122,16 +122,22 @@ Function<void(Result<NodeSession::Reply>)> NodeSession::Replier(std::uint64_t or
   });
 }
 
-Function<void(Result<NodeSession::Reply>)> NodeSession::AfterEngineCopies(
-    Function<void(Result<Reply>)> done) const {
-  return [weak = engine_, done = std::move(done)](Result<Reply> result) mutable {
+Function<void(Result<NodeSession::Reply>)> NodeSession::AfterEngine(
+    std::shared_ptr<const api::ImageOrder> order, Function<void(Result<Reply>)> done) const {
+  return [weak = engine_, order = std::move(order),
+          done = std::move(done)](Result<Reply> result) mutable {
     const auto engine = weak.lock();
     if (!engine || !result.ok()) return done(std::move(result));
-    engine->RemoveCopies([reply = *std::move(result), done = std::move(done)](
-                             const Result<std::vector<std::string>>& tags) mutable {
+    engine->RemoveImages(*order, [reply = *std::move(result), done = std::move(done)](
+                                     const Result<api::RemoveImagesResponse>& more) mutable {
       api::RemoveImagesResponse& removed = *reply.mutable_removed();
-      if (tags.ok()) removed.mutable_names()->Add(tags->begin(), tags->end());
-      if (!tags.ok()) removed.add_warnings(tags.status().message());
+      if (more.ok()) {
+        const std::uint64_t freed = removed.freed_bytes() + more->freed_bytes();
+        removed.MergeFrom(*more);
+        removed.set_freed_bytes(freed);
+      } else {
+        removed.add_warnings(more.status().message());
+      }
       done(std::move(reply));
     });
   };

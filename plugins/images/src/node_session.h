@@ -33,8 +33,9 @@ class NodeSession {
   void OnOrder(const std::shared_ptr<const api::ImageOrder>& order);
   // Returns a callback, usable on any thread, that answers the order.
   Function<void(Result<Reply>)> Replier(std::uint64_t order);
-  // Returns a callback for the end of a removal, which first removes the engine's copies too.
-  Function<void(Result<Reply>)> AfterEngineCopies(Function<void(Result<Reply>)> done) const;
+  // Returns a callback for the end of a removal, which first passes the order on to the engine.
+  Function<void(Result<Reply>)> AfterEngine(std::shared_ptr<const api::ImageOrder> order,
+                                            Function<void(Result<Reply>)> done) const;
   void AskEngine(const api::ListImagesRequest& request, Function<void(Result<Reply>)> done) const;
   // [disk]
   Result<Reply> ReadChunk(const api::ImageOrder::Read& read) const;

@@ -69,6 +69,13 @@ void OrderRemoval(const std::string& node, const api::Image& image, Removal* rem
                                                                           : image.name());
 }
 
+void OrderEnginePrune(const std::string& node, const ServicesByImage& services, Removal* removal) {
+  api::ImageOrder& order = removal->orders[node];
+  if (!order.has_prune()) order.mutable_remove();
+  api::ImageOrder::EnginePrune& prune = *order.mutable_engine_prune();
+  for (const auto& [image, service] : services) prune.add_keep(image);
+}
+
 // Returns the images that `text` selects by name, ID prefix or digest. Names are matched before
 // IDs, because a name can look like an ID prefix.
 Result<std::vector<api::Image>> Match(const std::vector<api::Image>& all, const std::string& text) {
@@ -177,6 +184,16 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
       if (!needed) OrderRemoval(node, image, &out);
     }
   }
+  for (const std::string& node : directory.Nodes()) {
+    if (directory.HasEngine(node)) OrderEnginePrune(node, services, &out);
+  }
+  return out;
+}
+
+Removal PlanEnginePrune(const std::vector<std::string>& nodes, const Reader& reader) {
+  const ServicesByImage services = ImagesOfServices(reader, true);
+  Removal out;
+  for (const std::string& node : nodes) OrderEnginePrune(node, services, &out);
   return out;
 }
 

@@ -23,6 +23,8 @@ Result<Removal> PlanRemove(const api::RemoveImageRequest& request, const Catalog
                            const Directory& directory, const Reader& reader);
 Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog,
                   const Directory& directory, const Reader& reader);
+// Plans to remove the unneeded images that these nodes have put into their Docker Engines.
+Removal PlanEnginePrune(const std::vector<std::string>& nodes, const Reader& reader);
 
 // Returns the full names of the images of a node's tasks, each with one task that uses it.
 std::map<std::string, TaskPtr> ImagesOfTasks(const std::string& node, const Reader& reader);

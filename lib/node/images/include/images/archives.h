@@ -4,7 +4,6 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "images/images.h"
 #include "swarm/files.h"
@@ -36,8 +35,11 @@ class Engine {
   virtual ~Engine() = default;
   virtual void Describe(swarmd::v1::ListImagesRequest request,
                         Function<void(Result<swarmd::v1::EngineReport>)> done) noexcept = 0;
-  // Removes the engine's copies of the images that the node no longer has. Reports their tags.
-  virtual void RemoveCopies(Function<void(Result<std::vector<std::string>>)> done) noexcept = 0;
+  // Follows an order to remove or prune, once the node's own store has followed it. Removes only
+  // images that the executor has put into the engine.
+  virtual void RemoveImages(
+      swarmd::v1::ImageOrder order,
+      Function<void(Result<swarmd::v1::RemoveImagesResponse>)> done) noexcept = 0;
 };
 
 // Threading: [any]. No call blocks; callbacks may run on any thread.
