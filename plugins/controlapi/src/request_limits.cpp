@@ -214,7 +214,11 @@ std::string CheckFields(const Descriptor& type, std::string_view encoded) {
       if (!of_value.empty()) wrong = list ? "[" + std::to_string(count) + "]" + of_value : of_value;
     }
     if (const std::uint64_t limit = list ? LimitOf(*field, kMaxEntries) : count; count > limit) {
-      wrong = OverLimitText("has " + std::to_string(count) + " entries", limit, "use fewer");
+      const bool are_ports = field->message_type() == pb::PortConfig::descriptor();
+      wrong = OverLimitText("has " + std::to_string(count) + " entries", limit,
+                            are_ports ? "use fewer, or use `network_mode: host`, with which the "
+                                        "service needs no published ports"
+                                      : "use fewer");
     }
     if (field != nullptr && !wrong.empty()) return "." + field->name() + wrong;
   }

@@ -27,7 +27,8 @@ Status Budget::AddPorts(std::size_t count, const Place& place) {
   if (ports_ <= kMaxPorts) return Status::Ok();
   return ErrorAt(place, "the project publishes " + std::to_string(ports_) +
                             " ports, but a deployment may publish at most " +
-                            std::to_string(kMaxPorts) + "; publish smaller ranges");
+                            std::to_string(kMaxPorts) +
+                            "; publish smaller ranges, or use `network_mode: host`");
 }
 
 }  // namespace swarm::ctl::compose

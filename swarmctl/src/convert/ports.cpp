@@ -104,7 +104,7 @@ Result<std::vector<AddressedPort>> ToPorts(const Fields& list, std::size_t earli
   if (count > kMaxPorts) {
     return list.Error("the project publishes " + std::to_string(count) +
                       " ports, but a deployment may publish at most " + std::to_string(kMaxPorts) +
-                      "; publish smaller ranges");
+                      "; publish smaller ranges, or use `network_mode: host`");
   }
   std::ranges::stable_sort(out, {},
                            [](const AddressedPort& one) { return one.port.published_port(); });

@@ -9,6 +9,7 @@
 #include "model/service.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "services/port_ranges.h"
 
 namespace swarm::ctl {
 
@@ -84,11 +85,14 @@ void PrintNetworks(const pb::Service& service, Table& table) {
   // The ports begin a line of their own, which is empty where no networks stand before them.
   if (networks.empty()) table.Line("");
   table.Line("Ports:");
-  for (const pb::PortConfig& port : ports) {
+  std::vector<PortRange> ranges;
+  for (const pb::PortConfig& port : ports) AddPort(port, "", &ranges);
+  for (const PortRange& range : ranges) {
+    const pb::PortConfig& port = range.first;
     table.Line("    - Name\t= " + port.name());
     table.Line("      Protocol\t= " + pb::PortConfig::Protocol_Name(port.protocol()));
-    table.Line("      Port\t= " + std::to_string(port.target_port()));
-    table.Line("      SwarmPort\t= " + std::to_string(port.published_port()));
+    table.Line("      Port\t= " + range.Targets());
+    table.Line("      SwarmPort\t= " + range.Published());
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "services/port_ranges.h"
 #include "services/service_summary.h"
 #include "tasks/service_reports.h"
 
@@ -17,14 +18,9 @@ std::string ModeOf(const pb::ServiceSpec& spec) {
 }
 
 std::string PortsOf(const pb::Service& service) {
-  std::vector<std::string> out;
-  for (const pb::PortConfig& port : service.endpoint().ports()) {
-    const std::string published =
-        port.published_port() == 0 ? "" : "*:" + std::to_string(port.published_port()) + "->";
-    out.push_back(published + std::to_string(port.target_port()) + "/" +
-                  ToLower(pb::PortConfig::Protocol_Name(port.protocol())));
-  }
-  return Join(out, ", ");
+  std::vector<PortRange> ranges;
+  for (const pb::PortConfig& port : service.endpoint().ports()) AddPort(port, "*", &ranges);
+  return PortRangesText(ranges);
 }
 
 Column::Use ShownIf(bool shown) { return shown ? Column::Use::kShown : Column::Use::kField; }
