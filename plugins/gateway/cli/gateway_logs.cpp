@@ -37,6 +37,7 @@ Status ShowGatewayLogs(Invocation& run) {
   request.set_limit(run.flags.Given("tail") ? static_cast<std::uint32_t>(run.flags.Uint("tail"))
                                             : 100);
   std::set<std::string> warned;
+  run.EndWithReader();
   for (bool first = true;
        first || (run.flags.Bool("follow") && run.environment.pause(std::chrono::seconds(1)));
        first = false) {

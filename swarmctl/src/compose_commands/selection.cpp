@@ -58,6 +58,7 @@ Result<Selection> SelectServices(Invocation& run, const std::vector<std::string>
   for (const std::string& key : keys) {
     if (!is_known(key)) return Status(Code::kNotFound, "no such service: " + Escaped(key));
   }
+  out.all.assign(stored.services().begin(), stored.services().end());
   const auto active = out.project ? convert::ServiceNames(*out.project) : std::set<std::string>();
   for (const pb::Service& service : stored.services()) {
     if (model::Of(service).IsOneOff()) continue;

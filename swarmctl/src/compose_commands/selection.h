@@ -18,6 +18,8 @@ struct Selection {
   std::vector<pb::Service> services;
   // The stack's services that the files do not define in any profile.
   std::vector<pb::Service> orphans;
+  // All services of the stack, including the jobs of `run`.
+  std::vector<pb::Service> all;
 };
 
 // `keys` are names of services as in the files. It is an error if the project has no such service,

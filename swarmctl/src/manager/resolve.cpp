@@ -9,6 +9,7 @@
 #include "output/output.h"
 #include "output/words.h"
 #include "slots/standbys.h"
+#include "swarmd/v1/task_lists.calls.h"
 #include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
@@ -255,6 +256,17 @@ Result<typename Kind::Object> FindInOneList(Client& client, const std::string& t
   return Only<Kind>(std::move(found), text);
 }
 
+// Under the executor `docker`, a container has an ID of its own, which `compose ps -q` prints.
+std::vector<pb::Task> ByContainerId(Client& client, const std::string& text) {
+  constexpr std::size_t kShortId = 12;
+  if (text.size() < kShortId || text.find_first_not_of("0123456789abcdef") != text.npos) return {};
+  swarmd::v1::ListTasksOfContainerRequest request;
+  request.set_id_prefix(text);
+  const auto found = client.Call(swarmd::v1::TaskLists::kListTasksOfContainer, request);
+  if (!found.ok()) return {};
+  return {found->tasks().begin(), found->tasks().end()};
+}
+
 }  // namespace
 
 bool MayBePrefix(const std::string& text) {
@@ -287,6 +299,7 @@ Result<pb::Task> FindTask(Client& client, const std::string& text) {
   auto task = Find<TaskKind>(client, text);
   if (task.ok() || IsFinal(task.status())) return task;
   SWARM_ASSIGN_OR_RETURN(auto found, BySlot(client, text));
+  if (found.empty()) found = ByContainerId(client, text);
   return found.empty() ? task : Only<TaskKind>(std::move(found), text);
 }
 

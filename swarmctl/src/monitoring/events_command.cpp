@@ -218,6 +218,7 @@ Status Events(Invocation& run) {
             run.environment.now);
   EventPrinter printer(run, span, std::move(filter));
   OutageTolerance outage(run);
+  run.EndWithReader();
   for (;;) {
     const WallTime began = run.environment.now();
     const auto news = feed.Take();
