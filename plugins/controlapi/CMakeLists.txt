@@ -5,7 +5,7 @@ swarm_add_plugin(controlapi
     src/clusters.cpp src/configs.cpp src/container_spec.cpp src/control_api.cpp src/durations.cpp src/extensions.cpp src/filters.cpp
     src/gate.cpp src/health.cpp src/network_addresses.cpp src/networks.cpp src/node_removal.cpp
     src/nodes.cpp src/outside.cpp src/references.cpp src/registrar.cpp src/root_rotation.cpp src/resources.cpp src/secrets.cpp src/service_checks.cpp
-    src/service_networks.cpp src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
+    src/service_lifecycle.cpp src/service_networks.cpp src/service_spec.cpp src/service_statuses.cpp src/service_update.cpp
     src/services.cpp src/task_lists.cpp src/task_selection.cpp src/task_summary.cpp src/task_spec.cpp src/tasks.cpp src/volumes.cpp
     src/past_changes.cpp src/secret_redaction.cpp src/watch_api.cpp src/watch_message.cpp src/watch_selector.cpp src/watcher.cpp
     src/request_limits.cpp src/deployments.cpp src/reviewed_write.cpp src/cluster_problems.cpp src/problem_service.cpp

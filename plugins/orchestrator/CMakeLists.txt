@@ -2,7 +2,7 @@ swarm_add_plugin(orchestrator
   SOURCES src/enforcer.cpp src/global.cpp src/handovers.cpp src/job_rules.cpp src/jobs.cpp
           src/orchestrator.cpp src/reaper.cpp src/replicated.cpp src/restart_supervisor.cpp
           src/saved_hostnames.cpp src/service_queue.cpp src/standby_rules.cpp src/standbys.cpp src/succession.cpp
-          src/task_rules.cpp src/task_writes.cpp src/tools.cpp
+          src/stops.cpp src/task_rules.cpp src/task_writes.cpp src/tools.cpp
           src/updater.cpp src/updater_limit.cpp src/updater_status.cpp
   LINK swarm_audit_roles swarm_base swarm_constraint swarm_model swarm_slots swarm_jobs swarm_spec
        swarm_service_data)

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <concepts>
 #include <map>
 #include <string>
 #include <string_view>
@@ -19,6 +20,7 @@
 #include "swarm/store_errors.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
+#include "swarmd/v1/lifecycle.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.calls.h"
 #include "swarmkit/v1/logbroker.pb.h"
@@ -231,7 +233,12 @@ Status Check(Lookups& lookups, const pb::UpdateServiceRequest& request, Payload*
   return CheckServiceSpec(lookups, spec, &service->spec(), version != kCheckVersion);
 }
 
-Status Check(Lookups& lookups, const pb::RemoveServiceRequest& request, Payload* /*payload*/) {
+template <class Request>
+  requires std::same_as<Request, pb::RemoveServiceRequest> ||
+           std::same_as<Request, swarmd::v1::StopServiceRequest> ||
+           std::same_as<Request, swarmd::v1::StartServiceRequest> ||
+           std::same_as<Request, swarmd::v1::AnnounceStopRequest>
+Status Check(Lookups& lookups, const Request& request, Payload* /*payload*/) {
   const std::string& id = request.service_id();
   return CheckOwned(lookups, "service", id, lookups.Current<pb::Service>(id));
 }
@@ -516,16 +523,18 @@ Status CheckOwnStack(const Lookups& lookups, const std::string& stack) {
 RequestCheck CheckFor(const google::protobuf::Descriptor& request) {
   if (&request == validation::Request::descriptor()) return CheckPlannedWrites;
   return CheckAmong<pb::CreateServiceRequest, pb::UpdateServiceRequest, pb::RemoveServiceRequest,
-                    pb::ListServiceStatusesRequest, pb::RemoveTaskRequest, pb::CreateNetworkRequest,
-                    pb::RemoveNetworkRequest, pb::CreateSecretRequest, pb::UpdateSecretRequest,
-                    pb::RemoveSecretRequest, pb::CreateConfigRequest, pb::UpdateConfigRequest,
-                    pb::RemoveConfigRequest, pb::SubscribeLogsRequest,
-                    swarmd::v1::TaskStreamRequest, swarmd::v1::ListRecordsRequest,
-                    swarmd::v1::LoadImagesRequest, swarmd::v1::RemoveImageRequest,
-                    swarmd::v1::CreateLocalVolumeRequest, swarmd::v1::LocalVolumeRequest,
-                    swarmd::v1::ExportLocalVolumeRequest, swarmd::v1::InspectCopiedVolumeRequest,
-                    swarmd::v1::ImportLocalVolumeRequest, swarmd::v1::MoveLocalVolumeRequest,
-                    swarmd::v1::CopyLocalVolumeRequest, swarmd::v1::DataPlanRequest>(request);
+                    swarmd::v1::StopServiceRequest, swarmd::v1::StartServiceRequest,
+                    swarmd::v1::AnnounceStopRequest, pb::ListServiceStatusesRequest,
+                    pb::RemoveTaskRequest, pb::CreateNetworkRequest, pb::RemoveNetworkRequest,
+                    pb::CreateSecretRequest, pb::UpdateSecretRequest, pb::RemoveSecretRequest,
+                    pb::CreateConfigRequest, pb::UpdateConfigRequest, pb::RemoveConfigRequest,
+                    pb::SubscribeLogsRequest, swarmd::v1::TaskStreamRequest,
+                    swarmd::v1::ListRecordsRequest, swarmd::v1::LoadImagesRequest,
+                    swarmd::v1::RemoveImageRequest, swarmd::v1::CreateLocalVolumeRequest,
+                    swarmd::v1::LocalVolumeRequest, swarmd::v1::ExportLocalVolumeRequest,
+                    swarmd::v1::InspectCopiedVolumeRequest, swarmd::v1::ImportLocalVolumeRequest,
+                    swarmd::v1::MoveLocalVolumeRequest, swarmd::v1::CopyLocalVolumeRequest,
+                    swarmd::v1::DataPlanRequest>(request);
 }
 
 LaterCheck LaterCheckFor(const google::protobuf::Descriptor& request) {

@@ -41,7 +41,7 @@ bool IsForViewers(const rpc::Method& method) {
 
 bool IsForDeployers(const rpc::Method& method) {
   if (IsForViewers(method) || method.service == "swarmd.v1.TaskStreams" ||
-      method.service == "swarmd.v1.Deployments")
+      method.service == "swarmd.v1.Lifecycle" || method.service == "swarmd.v1.Deployments")
     return true;
   if (IsForNodes(method)) return false;
   for (const char* kind :

@@ -18,10 +18,10 @@ using automation::UpdateStateOf;
 constexpr int kMostSlowAtOnce = 2;
 constexpr Duration kPauseAfterRefusal = std::chrono::minutes(1);
 
-// Returns whether a user has stopped the service: it has no replicas, although its minimum is above
-// zero.
+// A service without replicas counts as stopped too, if its minimum is above zero.
 bool IsStopped(const pb::Service& service, const Scaling& scaling) {
-  return service.spec().replicated().replicas() == 0 && scaling.min > 0;
+  return model::Of(service).IsStopped() ||
+         (service.spec().replicated().replicas() == 0 && scaling.min > 0);
 }
 
 // `oldest` is the start of the window in which usage is measured.

@@ -187,12 +187,13 @@ void SetTimes(const api::BackupSettings& settings, WallTime now, Item* item) {
 
 // A dump can replace a volume only if a single service writes to it, because a dump has the data of
 // one task.
+// A stopped service can run no command, so its files are saved.
 bool MayBeDumped(const Item& item) {
   if (item.writers.size() != 1 || item.copy.node_id().empty()) return false;
   const pb::Service& service = *item.writers.begin()->second;
   const Policy policy = PolicyOf(service.spec());
   return !policy.dump.empty() && policy.enabled.value_or(!model::Of(service).IsDisposable()) &&
-         service.spec().replicated().replicas() <= 1 &&
+         !model::Of(service).IsStopped() && service.spec().replicated().replicas() <= 1 &&
          model::StackOf(service) == item.copy.stack();
 }
 

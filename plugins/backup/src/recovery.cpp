@@ -185,8 +185,8 @@ void FindUnplacedServices(const Reader& store, std::vector<std::string>* missing
     };
     const pb::ServiceSpec& spec = service->spec();
     const bool wants_tasks = spec.has_global() || spec.replicated().replicas() > 0;
-    if (!wants_tasks || spec.task().placement().constraints().empty() ||
-        std::ranges::any_of(nodes, suits))
+    if (!wants_tasks || model::Of(spec).IsStopped() ||
+        spec.task().placement().constraints().empty() || std::ranges::any_of(nodes, suits))
       continue;
     missing->push_back("service " + spec.annotations().name() +
                        " does not run, because no node meets its constraints (" +

@@ -46,6 +46,7 @@ void ControlApi::Start(Function<void(Status)> done) noexcept {
   RegisterExtensions(registrar);
   RegisterResources(registrar);
   RegisterVolumes(registrar);
+  RegisterLifecycle(registrar);
   RegisterDeployments(registrar);
   RegisterHealth(registrar);
   auto registrations = std::move(registrar).Done();

@@ -150,6 +150,7 @@ class Registrar {
 void RegisterNodes(Registrar& registrar);
 void RegisterTasks(Registrar& registrar);
 void RegisterServices(Registrar& registrar);
+void RegisterLifecycle(Registrar& registrar);
 void RegisterClusters(Registrar& registrar);
 void RegisterNetworks(Registrar& registrar);
 void RegisterSecrets(Registrar& registrar);

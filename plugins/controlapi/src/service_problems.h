@@ -6,6 +6,7 @@
 #include <string>
 
 #include "leader_facts.h"
+#include "model/service.h"
 #include "service_advice.h"
 #include "swarm/problems.h"
 #include "swarm/store.h"
@@ -17,10 +18,10 @@ namespace swarm::controlapi {
 Problem ProblemOf(const pb::Service& service, std::string key, std::string summary,
                   std::string detail);
 
-// Returns whether the service is global and no node suits it. That is the only reason for which a
-// global service is stopped, whereas a replicated service is stopped on request.
+// Returns whether the service is global and no node suits it.
 inline bool RunsNowhere(const task_counts::Verdict& verdict) {
-  return verdict.state == task_counts::State::kStopped && verdict.service->spec().has_global();
+  return verdict.state == task_counts::State::kStopped && verdict.service->spec().has_global() &&
+         !model::Of(*verdict.service).IsStopped();
 }
 
 void FindServiceProblems(const task_counts::Verdict& verdict,

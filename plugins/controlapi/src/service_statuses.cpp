@@ -13,6 +13,7 @@ namespace {
 using ServiceStatus = pb::ListServiceStatusesResponse::ServiceStatus;
 
 std::uint64_t Wanted(const pb::ServiceSpec& spec, const task_counts::StatusCounts& counts) {
+  if (model::Of(spec).IsStopped()) return 0;
   if (model::Of(spec).IsGlobal()) return counts.wanted;
   if (spec.has_replicated()) return spec.replicated().replicas();
   return spec.replicated_job().max_concurrent();

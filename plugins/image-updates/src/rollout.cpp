@@ -23,7 +23,7 @@ std::optional<Image> FollowedBy(const pb::Service& service) {
 }
 
 bool IsDue(const pb::Service& service, const Image& image, std::string_view digest) {
-  if (FollowedBy(service) != image) return false;
+  if (FollowedBy(service) != image || model::Of(service).IsStopped()) return false;
   switch (service.update_status().state()) {
     case pb::UpdateStatus::UPDATING:
     case pb::UpdateStatus::ROLLBACK_STARTED:

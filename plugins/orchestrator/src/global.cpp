@@ -8,6 +8,8 @@
 #include "base/canonical_bytes.h"
 #include "constraint/eligibility.h"
 #include "service/up_to_date.h"
+#include "slots/stops.h"
+#include "stops.h"
 #include "succession.h"
 #include "swarm/times.h"
 
@@ -68,6 +70,7 @@ bool HasMissedAnUpdate(const pb::Service& service, const Task& task) {
 Op FillSlot(Tools& tools, const pb::Service& service, const std::string& node_id,
             const Slot& tasks) {
   const TaskPtr last = TaskToContinue(service, tasks, *tools.context.Read());
+  if (last && slots::IsVacated(*last)) return RefillSlot(tools, service, tasks, last);
   const bool restarts =
       last && !HasMissedAnUpdate(service, *last) && tools.restarts.ShouldRestart(*last);
   return {restarts ? Op::Kind::kRestart : Op::Kind::kCreate, tools.context.NewId(),

@@ -6,6 +6,7 @@
 
 #include "base/task_times.h"
 #include "model/lifecycle.h"
+#include "slots/stops.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -27,7 +28,7 @@ bool IsOfThisRun(const pb::Service& service, const Task& task) {
 bool MayRunAgain(const pb::Service& service, const Slot& tasks) {
   if (tasks.empty()) return true;
   const Task& last = **std::max_element(tasks.begin(), tasks.end(), CreatedBefore);
-  if (last.status.state == pb::COMPLETE) return false;
+  if (last.status.state == pb::COMPLETE || slots::EndedBySignal(last)) return false;
   if (!HasFailed(last)) return true;
   const model::Restart policy = model::RestartOf(service.spec().task());
   const WallTime until = base::BoundedTime(TaskTimestamp(last));

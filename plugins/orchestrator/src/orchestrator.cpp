@@ -7,10 +7,13 @@
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
 #include "model/lifecycle.h"
+#include "model/service.h"
 #include "saved_hostnames.h"
 #include "service/limits.h"
 #include "slots/sidecars.h"
 #include "slots/standbys.h"
+#include "slots/stops.h"
+#include "stops.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -84,8 +87,8 @@ void Orchestrator::OnScanned(const TaskPtr& task, const View& view) {
   if (mode == Mode::kOther) return;
   if (slots::IsStandby(*task)) return findings_.standbys.push_back(task);
   // Only what limits restarts needs its history. That of jobs is read when it is needed.
-  if (!IsJob(mode) && !slots::WasStandby(*task) && task->has_spec_version &&
-      model::RestartOf(*task->spec).max_attempts > 0) {
+  if (!IsJob(mode) && !slots::WasStandby(*task) && !slots::IsVacated(*task) &&
+      task->has_spec_version && model::RestartOf(*task->spec).max_attempts > 0) {
     findings_.replaced[task->service_id][SlotOf(*task)].push_back(task);
   }
   if (!IsWanted(*task)) return;
@@ -164,6 +167,7 @@ void Orchestrator::OnService(const Event& event) {
     return;
   }
   NoteMode(service);
+  if (model::Of(service).IsStopped()) updates_.Cancel(service.id());
   QueueReconcile(service.id());
   if (event.change == Change::kUpdate) reaper_.OnServiceUpdate(event, *context_.Read());
 }
@@ -182,6 +186,7 @@ void Orchestrator::OnTask(const Event& event, const View& view) {
       if (slots::MustFollowOwner(*joiner, view)) QueueRestart(joiner->service_id, joiner->id);
     }
   }
+  FollowStops(event, view);
   if (slots::IsStandby(task)) return;
   // Another component may have stopped the kept task meanwhile, or given it a successor.
   if (event.old_task && slots::IsStandby(*event.old_task))
@@ -204,6 +209,20 @@ void Orchestrator::OnTask(const Event& event, const View& view) {
   if (IsTerminal(task.status.state) || (IsLost(task, view) && !IsKept(task, view)) ||
       slots::MustFollowOwner(task, view)) {
     QueueRestart(task.service_id, task.id);
+  }
+}
+
+void Orchestrator::FollowStops(const Event& event, const View& view) {
+  const Task& task = *event.task;
+  if (event.change == Change::kCreate) {
+    // Another component may have planned the task before the stop.
+    const auto service = view.Get<pb::Service>(task.service_id);
+    if (service && model::Of(*service).IsStopped()) QueueReconcile(task.service_id);
+  } else if (event.old_task && slots::IsVacated(task) && !slots::IsVacated(*event.old_task)) {
+    restarts_.Forget(task);
+    QueueReconcileAfterEvents(task.service_id);
+  } else if (event.change == Change::kUpdate && IsWanted(task) && slots::EndedBySignal(task)) {
+    StopAfterSignal(context_, task);
   }
 }
 
@@ -311,7 +330,7 @@ void Orchestrator::AddRestart(const std::string& service_id) {
 void Orchestrator::Restart(const std::string& service_id, Function<void()> release) {
   auto wanted = restart_wanted_.extract(service_id);
   const auto service = context_.Read()->Get<pb::Service>(service_id);
-  if (!service || wanted.empty()) return release();
+  if (!service || wanted.empty() || model::Of(*service).IsStopped()) return release();
   std::set<std::string>& rest = wanted.mapped();
   std::vector<std::string> ids;
   // Each restart is two changes.
@@ -372,6 +391,7 @@ void Orchestrator::Reconcile(const std::string& service_id, Function<void()> rel
     }
     release();
   };
+  if (model::Of(*service).IsStopped()) return ReconcileStopped(tools_, service, std::move(done));
   switch (ModeOf(*service)) {
     case Mode::kReplicated:
       return replicated_.Reconcile(service, std::move(done));
@@ -400,7 +420,8 @@ void Orchestrator::AddNodes(const std::string& service_id) {
 void Orchestrator::ReconcileNodes(const std::string& service_id, Function<void()> release) {
   auto wanted = nodes_wanted_.extract(service_id);
   const auto service = context_.Read()->Get<pb::Service>(service_id);
-  if (!service || ModeOf(*service) != Mode::kGlobal) return release();
+  if (!service || ModeOf(*service) != Mode::kGlobal || model::Of(*service).IsStopped())
+    return release();
   std::set<std::string>& rest = wanted.mapped();
   const std::string node_id = std::move(rest.extract(rest.begin()).value());
   if (!rest.empty()) {

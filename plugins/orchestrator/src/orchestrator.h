@@ -52,6 +52,7 @@ class Orchestrator final : public base::ScanningLogic {
   void OnService(const Event& event);
   void NoteMode(const pb::Service& service);
   void OnTask(const Event& event, const View& view);
+  void FollowStops(const Event& event, const View& view);
   void OnJobTask(const Event& event, const View& view);
   void OnNode(const Event& event, const View& view);
   void NodeLost(const std::string& node_id, bool removed, const View& view);

@@ -112,9 +112,9 @@ void Reaper::OnServiceUpdate(const Event& event, const View& view) {
 std::int64_t Reaper::LimitOf(const pb::Service* service) const {
   if (!service || ModeOf(*service) == Mode::kOther) return -1;
   const std::uint64_t attempts = MaxAttemptsOf(*service);
-  // Only its last task shows that a slot is done.
+  // Only its last task shows that a slot is done, or has the logs of a stopped service.
   if (attempts == 0 && limit_ == 0 &&
-      (model::Of(*service).Value(option::kMayComplete) ||
+      (model::Of(*service).IsStopped() || model::Of(*service).Value(option::kMayComplete) ||
        model::Of(*service).Value(option::kRunOnce)))
     return 1;
   if (attempts == 0) return limit_;

@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <set>
 #include <unordered_map>
 #include <utility>
 
 #include "model/namespaces.h"
 #include "slots/standbys.h"
+#include "slots/stops.h"
+#include "stops.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -48,10 +51,30 @@ bool HasRunning(const Slot& slot) {
                      [](const TaskPtr& task) { return task->status.state == pb::RUNNING; });
 }
 
+// The slots of a stopped service start again under their numbers, because data belongs to those.
+std::set<std::uint64_t> RefillVacatedSlots(Tools& tools, const pb::Service& service,
+                                           std::uint64_t most, Groups& groups,
+                                           std::vector<Op>& ops) {
+  std::set<std::uint64_t> numbers;
+  const ViewPtr view = tools.context.Read();
+  for (const auto& [number, tasks] : groups.dead) {
+    if (numbers.size() == most) break;
+    const TaskPtr last = LastOf(service, tasks, *view);
+    if (!last || !slots::IsVacated(*last) || last->desired_state >= pb::REMOVE) continue;
+    ops.push_back(RefillSlot(tools, service, tasks, last));
+    numbers.insert(number);
+  }
+  for (const std::uint64_t number : numbers) groups.dead.erase(number);
+  return numbers;
+}
+
 void PlanCreations(Tools& tools, const pb::Service& service, std::uint64_t count, Groups& groups,
                    std::vector<Op>& ops) {
+  const std::set<std::uint64_t> refilled = RefillVacatedSlots(tools, service, count, groups, ops);
+  count -= refilled.size();
   auto live = groups.live.begin();
   for (std::uint64_t number = 1; count > 0; ++number) {
+    if (refilled.contains(number)) continue;
     while (live != groups.live.end() && live->front()->slot < number) ++live;
     if (live != groups.live.end() && live->front()->slot == number) continue;
     // A slot that is used again keeps its history.

@@ -14,6 +14,7 @@
 #include "slots/handover.h"
 #include "slots/sidecars.h"
 #include "slots/standbys.h"
+#include "slots/stops.h"
 #include "succession.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -163,6 +164,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     const TaskPtr old = tx.GetTask(next.old_id);
     const auto current = tx.Get<pb::Service>(service_id);
     if (!old || !IsWanted(*old) || !current || IsSettled(*current, *old)) return Status::Ok();
+    if (model::Of(*current).IsStopped()) return Status::Ok();
     if (!next.standby_id.empty()) return PromoteStandby(tx, next.standby_id);
     if (!next.old_stays) SWARM_RETURN_IF_ERROR(RaiseDesired(tx, next.old_id, pb::SHUTDOWN));
     if (!next.new_id.empty()) {
@@ -221,6 +223,7 @@ bool RestartSupervisor::PlanDrain(const TaskPtr& task, const View& view,
 }
 
 bool RestartSupervisor::ShouldRestart(const Task& task) {
+  if (slots::EndedBySignal(task)) return false;
   model::Restart policy = model::RestartOf(*task.spec);
   // A node tells being done from being stopped only if the task was made with the label.
   if (task.status.state == pb::COMPLETE && model::Of(task).Value(option::kMayComplete)) {
@@ -262,6 +265,11 @@ void RestartSupervisor::Record(const Task& replacement, WallTime when) {
   }
   ++history.total;
   if (policy.window > Duration::zero()) history.times.push_back(when);
+}
+
+void RestartSupervisor::Forget(const Task& task) {
+  if (const auto service = history_.find(task.service_id); service != history_.end())
+    service->second.erase(SlotOf(task));
 }
 
 void RestartSupervisor::StartLater(const std::string& service_id, const std::string& task_id,

@@ -53,6 +53,8 @@ class RestartSupervisor {
   // Takes a restart into account that happened before this leader.
   void Record(const Task& replacement, WallTime when);
   void Forget(const std::string& service_id) { history_.erase(service_id); }
+  // Gives the task's slot all its attempts again.
+  void Forget(const Task& task);
 
   void OnTask(const Event& event);
   void OnNode(const Event& event);

@@ -2,9 +2,11 @@
 
 #include <utility>
 
+#include "model/service.h"
 #include "saved_hostnames.h"
 #include "service/size.h"
 #include "slots/hostname.h"
+#include "slots/stops.h"
 #include "succession.h"
 #include "swarm/times.h"
 
@@ -17,6 +19,7 @@ constexpr std::size_t kEntryChanges = 200;
 bool SameVersion(const pb::Service& planned, const pb::Service& current) {
   const auto run = [](const pb::Service& s) { return s.job_status().job_iteration().index(); };
   if (run(planned) != run(current)) return false;
+  if (model::Of(planned).IsStopped() != model::Of(current).IsStopped()) return false;
   if (planned.has_spec_version() || current.has_spec_version()) {
     return planned.spec_version().index() == current.spec_version().index();
   }
@@ -51,6 +54,8 @@ Status Apply(Transaction& tx, const Op& op, const SharedParts& parts, const pb::
       return tx.CreateTask(RestartOf(*op.last, parts, op.task_id, op.slot, false, now, tx));
     case Op::Kind::kShutdown:
       return RaiseDesired(tx, op.task_id, pb::SHUTDOWN);
+    case Op::Kind::kVacate:
+      return slots::Vacate(tx, op.task_id);
     case Op::Kind::kRemove:
       return Remove(tx, op.task_id, service, data);
     case Op::Kind::kDelete: {

@@ -23,6 +23,7 @@ struct Op {
     kCreate,    // in `slot`
     kRestart,   // the same, as a restart of `last`
     kShutdown,  // desired state SHUTDOWN
+    kVacate,    // the same for a stopped service: see slots/stops.h
     kRemove,    // desired state REMOVE: the reaper deletes it once it has stopped
     kDelete,    // at once, unless it is wanted or a node still has it
   };

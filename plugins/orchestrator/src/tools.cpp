@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "service/limits.h"
+#include "slots/stops.h"
 #include "swarm/times.h"
 
 namespace swarm::orchestrator {
@@ -78,6 +79,7 @@ Slot Tools::Updatable(const pb::Service& service, const Slot& tasks) {
   if (!wanted.empty()) return wanted;
   if (service.update_status().state() == pb::UpdateStatus::ROLLBACK_STARTED) return {};
   const TaskPtr last = LastOf(service, tasks, *context.Read());
+  if (last && slots::IsVacated(*last)) return {};
   // Already on its way out of the cluster: nothing of it is left to update.
   if (!last || last->desired_state >= pb::REMOVE || restarts.ShouldRestart(*last)) return {};
   return IsDeployedAgain(service, *last, *context.Read(), context.Now()) ? Slot() : Slot{last};

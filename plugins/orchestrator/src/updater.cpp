@@ -66,6 +66,15 @@ pb::UpdateConfig DefaultConfig() {
   return config;
 }
 
+// A restart brings no new code, so there is nothing to roll back. It is monitored only if the user
+// has asked for that.
+bool IsUnmonitoredRestart(const pb::Service& service, const pb::UpdateConfig& config) {
+  if (!service.has_previous_spec() || config.has_monitor()) return false;
+  pb::ServiceSpec before = service.previous_spec();
+  before.mutable_task()->set_force_update(before.task().force_update() + 1);
+  return SameContent(before, service.spec());
+}
+
 // A task of the slot that an earlier update or restart has told to stop, and that may still run.
 TaskPtr StillStopping(const View& view, const std::string& service_id, const SlotKey& slot) {
   TaskPtr found;
@@ -397,7 +406,8 @@ void Updater::StartSlots(Function<void()> release) {
   auto replace = [id = id_, parts = tools_.parts.For(service_, cluster_),
                   now = ToTaskTime(tools_.context.Now())](Transaction& tx,
                                                           const ActivePtr& active) {
-    if (!tx.Get<pb::Service>(id)) return Status::Ok();
+    const ServicePtr service = tx.Get<pb::Service>(id);
+    if (!service || model::Of(*service).IsStopped()) return Status::Ok();
     for (const std::string& old : active->old_ids) {
       if (!active->start_first) SWARM_RETURN_IF_ERROR(RaiseDesired(tx, old, pb::SHUTDOWN));
     }
@@ -750,7 +760,8 @@ void Updater::Pause(pb::UpdateStatus::UpdateState state, std::string message) {
 }
 
 void Updater::AllDone() {
-  if (model::EndsWhenHealthy(service_->spec().task(), config_))
+  if (model::EndsWhenHealthy(service_->spec().task(), config_) ||
+      IsUnmonitoredRestart(*service_, config_))
     return Later(Duration::zero(), &Updater::MonitoringOver);
   const Duration longer = delay_ + Duration(std::chrono::seconds(1));
   Later(delay_ >= monitor_ ? longer : monitor_, &Updater::MonitoringOver);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "conditions/task_status.h"
+#include "model/service.h"
 #include "service/removed_objects.h"
 #include "swarm/times.h"
 #include "updater.h"
@@ -25,7 +26,7 @@ void Updater::WriteService(Function<Status(pb::Service&)> edit, std::string roll
       tools_.context, {id_, "Rollback", std::move(rollback_reason)},
       [id = id_, shared](Transaction& tx) {
         const ServicePtr current = tx.Get<pb::Service>(id);
-        if (!current) return Status::Ok();
+        if (!current || model::Of(*current).IsStopped()) return Status::Ok();
         auto changed = std::make_shared<pb::Service>(*current);
         SWARM_RETURN_IF_ERROR((*shared)(*changed));
         if (SameContent(*changed, *current)) return Status::Ok();

@@ -268,8 +268,9 @@ void Recorder::NoteMigrationNeeds(const rollout::MigrationNeeds& needs) {
   auto& noted = *newest_.mutable_migration_needs();
   for (const auto& [name, direct] : needs) {
     const auto before = noted.find(name);
-    if (before == noted.end() ? direct.names().empty()
-                              : std::ranges::equal(before->second.names(), direct.names()))
+    if (before == noted.end()
+            ? direct.names().empty()
+            : base::CanonicalBytes(before->second) == base::CanonicalBytes(direct))
       continue;
     noted[name] = direct;
     unsaved_ = true;
@@ -382,8 +383,10 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
     if (ignored.contains(name) || recorded.was_failing() || (job && !recorded.changed()) ||
         model::Of(*service).RunsOnlyOnSchedule())
       continue;
-    const bool is_under_way =
-        state == State::kUpdating || state == State::kStarting || (job && state == State::kRunning);
+    // A stop proves nothing, so the outcome stays open until the service runs again.
+    const bool is_under_way = (model::Of(*service).IsStopped() && recorded.changed()) ||
+                              state == State::kUpdating || state == State::kStarting ||
+                              (job && state == State::kRunning);
     if (fails || (is_under_way && !HasPassedItsUpdate(*service)) ||
         (recorded.changed() && !IsJudgedByItsUpdate(*service)))
       unproven_.insert(name);

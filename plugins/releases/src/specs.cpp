@@ -13,6 +13,7 @@ std::string ComparedBytes(pb::ServiceSpec spec) {
   services::InsertServiceDefaults(&spec);
   spec.mutable_task()->clear_force_update();
   if (spec.task().has_container()) spec.mutable_task()->mutable_container()->clear_pull_options();
+  option::kStopped.Erase(spec.mutable_annotations()->mutable_labels());
   option::kImageUpdatesTried.Erase(spec.mutable_annotations()->mutable_labels());
   if (spec.has_replicated() && model::Of(spec).Has(option::kAutoscaleMax))
     spec.mutable_replicated()->clear_replicas();
@@ -22,6 +23,7 @@ std::string ComparedBytes(pb::ServiceSpec spec) {
 }  // namespace
 
 pb::ServiceSpec WithoutLogin(pb::ServiceSpec spec) {
+  option::kStopped.Erase(spec.mutable_annotations()->mutable_labels());
   if (!spec.task().container().has_pull_options()) return spec;
   pb::ContainerSpec& container = *spec.mutable_task()->mutable_container();
   const bool had_login = !container.pull_options().registry_auth().empty();

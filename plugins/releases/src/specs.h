@@ -12,7 +12,7 @@ namespace api = ::swarmd::v1;
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
 // Removes the registry login, so that the history keeps no old passwords. Only the fact that there
-// was a login remains.
+// was a login remains. The mark of a stopped service goes too, because no rollback may stop one.
 pb::ServiceSpec WithoutLogin(pb::ServiceSpec spec);
 // Compares two specifications, ignoring restarts, logins and the autoscaler's writes.
 bool SameVersion(const pb::ServiceSpec& a, const pb::ServiceSpec& b);

@@ -5,6 +5,7 @@
 
 #include "service/image_pins.h"
 #include "service/up_to_date.h"
+#include "slots/stops.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::releases {
@@ -34,7 +35,8 @@ bool HasRun(const pb::Service& service, const Reader& reader) {
   bool ran = false;
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const bool failed = task_counts::HasFailed(*task);
-    const bool works = task->status.state == pb::RUNNING || task->status.state == pb::COMPLETE;
+    const bool works = task->status.state == pb::RUNNING || task->status.state == pb::COMPLETE ||
+                       (task->status.container && slots::IsVacated(*task));
     if (failed ? !is_new_version : !works) return true;
     if (!services::IsUpToDate(service, *task, reader.Get<pb::Node>(task->node_id).get())) {
       return true;

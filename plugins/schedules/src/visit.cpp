@@ -52,7 +52,8 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
   auto schedule = service ? ReadSchedule(service->spec(), options.zone)
                           : Result<std::optional<Schedule>>(std::nullopt);
   if (!schedule.ok()) out.label_error = schedule.status();
-  if (!schedule.ok() || !schedule->has_value()) {
+  // A stopped service loses its record, so it makes up for no run when it starts again.
+  if (!schedule.ok() || !schedule->has_value() || model::Of(*service).IsStopped()) {
     SWARM_RETURN_IF_ERROR(RemoveRecord(tx, service_id));
     return out;
   }

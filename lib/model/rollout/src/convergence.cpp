@@ -11,6 +11,7 @@
 #include "conditions/task_status.h"
 #include "model/service.h"
 #include "service/up_to_date.h"
+#include "slots/stops.h"
 #include "task_counts/tally.h"
 
 namespace swarm::rollout {
@@ -85,7 +86,8 @@ const Task* HolderOf(const Observation& seen, const std::vector<const Task*>& ta
   }
   const Task* newest = tasks.front();
   const bool completed = newest->status.state == pb::COMPLETE && !HasFailed(*newest) &&
-                         newest->desired_state <= pb::SHUTDOWN && seen.IsCurrent(*newest);
+                         newest->desired_state <= pb::SHUTDOWN && !slots::IsVacated(*newest) &&
+                         seen.IsCurrent(*newest);
   return completed ? newest : nullptr;
 }
 
@@ -108,6 +110,7 @@ bool CountOthers(const Observation& seen, const std::vector<const Task*>& tasks,
 std::string TroubleOf(const Observation& seen, const std::vector<const Task*>& tasks) {
   const Task& newest = *tasks.front();
   const TaskStatusValue& status = newest.status;
+  if (slots::IsVacated(newest)) return "";
   if (HasFailed(newest)) return ReasonOf(newest);
   if (IsTerminal(status.state)) return "";
   const bool live = task_counts::IsLive(newest);
@@ -120,7 +123,8 @@ std::string TroubleOf(const Observation& seen, const std::vector<const Task*>& t
   if (waits || (live && conditions::IsUnready(status.state, status.err) && seen.IsCurrent(newest)))
     return ReasonOf(newest);
   // While a successor waits to be started, the failure before it tells why.
-  const bool restarts = tasks.size() > 1 && status.state < pb::RUNNING && HasFailed(*tasks[1]);
+  const bool restarts = tasks.size() > 1 && status.state < pb::RUNNING && HasFailed(*tasks[1]) &&
+                        !slots::IsVacated(*tasks[1]);
   return restarts ? ReasonOf(*tasks[1]) : "";
 }
 

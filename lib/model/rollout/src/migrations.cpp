@@ -12,8 +12,11 @@ MigrationNeeds DirectNeedsOf(const api::ReleasePlan& plan) {
   MigrationNeeds out;
   for (const api::ReleasePlan::Step& step : plan.steps()) {
     api::ServiceNames& needs = out[NameOf(step)];
-    for (const api::ReleasePlan::Need& need : step.needs())
-      needs.add_names(NameOf(plan.steps(static_cast<int>(need.step()))));
+    for (const api::ReleasePlan::Need& need : step.needs()) {
+      const std::string& name = NameOf(plan.steps(static_cast<int>(need.step())));
+      needs.add_names(name);
+      if (!need.waits()) needs.add_not_awaited(name);
+    }
   }
   return out;
 }

@@ -9,6 +9,7 @@
 #include "conditions/task_status.h"
 #include "jobs/scheduled.h"
 #include "model/service.h"
+#include "slots/stops.h"
 
 namespace swarm::rollout {
 namespace {
@@ -45,10 +46,12 @@ std::set<std::string> RunningTasks(const Observation& seen) {
 bool NeedsNoSettling(const pb::Service& service) {
   const auto update = service.update_status().state();
   return service.spec().has_replicated_job() || jobs::AwaitsFirstRun(service) ||
-         update == Update::COMPLETED || update == Update::ROLLBACK_COMPLETED;
+         model::Of(service).IsStopped() || update == Update::COMPLETED ||
+         update == Update::ROLLBACK_COMPLETED;
 }
 
 std::string NoteOn(const pb::Service& service, const Verdict& verdict) {
+  if (model::Of(service).IsStopped()) return "is stopped; `swarmctl service start` starts it";
   if (jobs::AwaitsFirstRun(service)) return "runs only at the times of its schedule";
   if (verdict.state == State::kFailing)
     return "its tasks are running now, but it is still marked as failing: " + verdict.reason;
@@ -101,7 +104,7 @@ void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
   for (const auto& [name, tasks] : slots) {
     const Task* last = nullptr;
     for (const Task* task : tasks) {
-      if (!task_counts::HasFailed(*task)) continue;
+      if (!task_counts::HasFailed(*task) || swarm::slots::IsVacated(*task)) continue;
       // A failure under an earlier definition says nothing about the present definition.
       const bool current = seen.IsCurrent(*task);
       if (current && last == nullptr) last = task;
@@ -128,6 +131,7 @@ void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
 // Records a failure if the command's update was paused or rolled back. The command has then failed,
 // even if the service is healthy again.
 void Tracker::CheckUpdateStatus(const pb::Service& service, const Verdict& verdict) {
+  if (model::Of(service).IsStopped()) return;
   const Update::UpdateState state = service.update_status().state();
   // Use the update's own message only as a last resort, because it has the failed task's ID but not
   // the task's error.

@@ -4,6 +4,7 @@
 
 #include "domains/protection.h"
 #include "mesh/ports.h"
+#include "model/options.h"
 
 namespace swarm::services {
 namespace {
@@ -19,12 +20,18 @@ void RecordProtectionOfPorts(::docker::swarmkit::v1::Service* service) {
                                 service->mutable_endpoint());
 }
 
+// Being stopped is no part of a version, so no rollback stops a service.
+void ForgetEarlierStop(::docker::swarmkit::v1::Service* service) {
+  option::kStopped.Erase(service->mutable_previous_spec()->mutable_annotations()->mutable_labels());
+}
+
 }  // namespace
 
 void BeginVersion(::docker::swarmkit::v1::ServiceSpec spec,
                   ::docker::swarmkit::v1::Service* service) {
   RecordProtectionOfPorts(service);
   *service->mutable_previous_spec() = std::move(*service->mutable_spec());
+  ForgetEarlierStop(service);
   if (service->has_spec_version()) {
     *service->mutable_previous_spec_version() = service->spec_version();
   } else {
@@ -38,6 +45,7 @@ void BeginVersion(::docker::swarmkit::v1::ServiceSpec spec,
 void SwapVersions(::docker::swarmkit::v1::Service* service) {
   RecordProtectionOfPorts(service);
   service->mutable_spec()->Swap(service->mutable_previous_spec());
+  ForgetEarlierStop(service);
   const bool had_version = service->has_spec_version();
   const bool had_previous = service->has_previous_spec_version();
   service->mutable_spec_version()->Swap(service->mutable_previous_spec_version());

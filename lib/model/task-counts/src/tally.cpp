@@ -6,6 +6,7 @@
 
 #include "conditions/task_status.h"
 #include "model/lifecycle.h"
+#include "slots/stops.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::task_counts {
@@ -71,7 +72,7 @@ void CountLive(const TaskPtr& task, bool add, ServiceTasks* tasks) {
 }
 
 void CountEnded(const TaskPtr& task, bool add, ServiceTasks* tasks) {
-  if (task->desired_state == pb::REMOVE) return;
+  if (task->desired_state == pb::REMOVE || slots::IsVacated(*task)) return;
   if (HasFailed(*task)) {
     InsertOrErase(tasks->failed, task, add);
   } else if (task->status.state == pb::COMPLETE && !IterationOf(*task)) {

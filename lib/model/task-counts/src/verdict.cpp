@@ -84,6 +84,10 @@ class Judgement {
   }
 
   Verdict Decide() && {
+    if (model::Of(service_).IsStopped()) {
+      out_.state = out_.progress = State::kStopped;
+      return std::move(out_);
+    }
     is_job_ ? CountJob() : CountService();
     // A one-off job's failure is the exit code of a user's command, and no problem of the cluster.
     if (model::Of(service_).IsOneOff()) {

@@ -74,6 +74,8 @@ class ProcessController : public ControllerBase,
 
   // Stores the setup for the start of the task.
   void Take(TaskSetup setup);
+  // The grace period may change while the task runs.
+  void SetGrace(Duration grace) { run_settings_.grace = grace; }
   void Report(std::string progress);
   void Finish(StepResult result);
   // Whether the task has been started, or is being started.
