@@ -153,6 +153,13 @@ Status CheckNetworkNames(Conversion& all) {
   return Status::Ok();
 }
 
+std::string VolumeName(const compose::Project& project, const std::string& key) {
+  for (const config::Entry& entry : Fields(project.root)["volumes"].entries()) {
+    if (entry.key == key) return ToVolume(project.name, entry).name;
+  }
+  return "";
+}
+
 std::set<std::string> ExternalVolumeNames(const compose::Project& project) {
   std::set<std::string> out;
   for (const config::Entry& entry : Fields(project.root)["volumes"].entries()) {

@@ -169,6 +169,8 @@ struct Stack {
 std::string ServiceName(const std::string& stack, const std::string& key);
 // The names of all services that ToStack makes.
 std::set<std::string> ServiceNames(const compose::Project& project);
+// The name of the project's volume with this key, or "" if it has none.
+std::string VolumeName(const compose::Project& project, const std::string& key);
 std::set<std::string> ExternalVolumeNames(const compose::Project& project);
 
 // The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
