@@ -31,25 +31,10 @@ std::string ActivityText(const BackupProgress& progress) {
          (has_total ? " of about " + IecBytes(progress.expected_bytes()) : "");
 }
 
-BackupDisplay::BackupDisplay(Invocation& run)
-    : run_(run),
-      columns_(run.environment.columns ? run.environment.columns() : 0),
-      display_("backup", columns_),
-      shown_at_(run.environment.steady()) {}
-
 void BackupDisplay::Show(const BackupProgress& progress) {
-  const SteadyTime now = run_.environment.steady();
-  const bool is_too_soon =
-      columns_ == 0 && progress.done_bytes() > 0 && now - shown_at_ < std::chrono::seconds(5);
-  if (progress.activity().empty() || is_too_soon) return;
-  shown_at_ = now;
-  run_.err.AppendRaw(display_.Note(Escaped(ActivityText(progress))));
-  run_.Flush();
-}
-
-void BackupDisplay::Erase() {
-  run_.err.AppendRaw(display_.Draw({}));
-  run_.Flush();
+  if (progress.activity().empty()) return;
+  if (progress.done_bytes() == 0) return meter_.Step(progress.activity());
+  meter_.Text(ActivityText(progress));
 }
 
 Result<BackupCoverage> GetBackupCoverage(Invocation& run) {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/command.h"
-#include "output/display.h"
+#include "output/meter.h"
 #include "swarm/method.h"
 #include "swarmd/v1/backup_repository.pb.h"
 
@@ -20,15 +20,12 @@ std::string ActivityText(const BackupProgress& progress);
 // Shows the leader's current backup activity on standard error.
 class BackupDisplay {
  public:
-  explicit BackupDisplay(Invocation& run);
+  explicit BackupDisplay(Invocation& run) : meter_(run, "backup") {}
   void Show(const BackupProgress& progress);
-  void Erase();
+  void Erase() { meter_.Erase(); }
 
  private:
-  Invocation& run_;
-  const int columns_;
-  Display display_;
-  SteadyTime shown_at_;
+  Meter meter_;
 };
 
 // Returns the data of `backup ls`: what is backed up, when it was last saved, and what is left out.

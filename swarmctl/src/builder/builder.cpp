@@ -178,7 +178,7 @@ Result<swarmd::v1::LoadImagesResponse> LoadOnePlatform(Invocation& run, Builder 
                                                        const std::string& id,
                                                        const std::string& name) {
   const Program command = SaveCommand(builder, id);
-  const std::string source = "the output of " + ProgramOf(builder);
+  const std::string source = "image " + name + " from " + ProgramOf(builder);
   int ends[2] = {-1, -1};
   if (pipe2(ends, O_CLOEXEC) != 0) return CannotRead(source);
   base::Fd reading(ends[0]);

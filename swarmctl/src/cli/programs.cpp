@@ -25,12 +25,9 @@ Status CannotRun(const Program& program, int error) {
 
 Result<base::ChildProcess> StartProgram(Invocation& run, const Program& program, int out, int err) {
   if (!run.environment.runs_programs) return CannotRun(program, ENOENT);
-  const base::Fd input = program.input_file.empty()
+  const base::Fd input = program.input_file < 0
                              ? base::MemoryFile(program.input)
-                             : base::Fd(open(program.input_file.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!input && !program.input_file.empty())
-    return Status(Code::kFailedPrecondition,
-                  "cannot read " + program.input_file + ": " + ToLower(std::strerror(errno)));
+                             : base::Fd(fcntl(program.input_file, F_DUPFD_CLOEXEC, 0));
   if (!input) return CannotRun(program, errno);
   // Flush first, because the program may write to the same terminal.
   run.Flush();
@@ -47,8 +44,13 @@ Status FinishProgram(Invocation& run, const Program& program, base::ChildProcess
   std::optional<Duration> limit = run.client.TimeLeft();
   const bool own_limit = program.timeout && (!limit || *program.timeout < *limit);
   if (own_limit) limit = program.timeout;
-  const std::optional<int> status =
-      child.Wait(limit ? std::chrono::ceil<std::chrono::milliseconds>(*limit) : base::kNoTimeout);
+  auto left = limit ? std::chrono::ceil<std::chrono::milliseconds>(*limit) : base::kNoTimeout;
+  constexpr std::chrono::milliseconds kTick(100);
+  while (program.while_running && left > kTick && !child.AwaitEnd(kTick)) {
+    if (limit) left -= kTick;
+    program.while_running();
+  }
+  const std::optional<int> status = child.Wait(left);
   const std::string& name = program.command[0];
   if (!status && own_limit) {
     return {Code::kFailedPrecondition,

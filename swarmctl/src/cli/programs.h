@@ -1,6 +1,7 @@
 // Runs other programs of the machine, such as builders and credential helpers. No shell is used.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,9 +17,11 @@ struct Program {
   std::string input = {};                   // its standard input
   // The program's time limit. If --timeout expires earlier, it ends the program too.
   std::optional<Duration> timeout = {};
-  std::string input_file = {};  // a file to use in place of `input`
+  int input_file = -1;  // an open file to use in place of `input`; the program shares its position
   // The most bytes that CaptureProgram returns of stdout, and of stderr.
   std::size_t max_output = 1 << 20;
+  // FinishProgram calls it ten times a second, so that it can show progress. May be null.
+  std::function<void()> while_running = nullptr;
 };
 
 // Starts the program with these descriptors as its standard output and error. Returns NotFound if

@@ -1,12 +1,17 @@
 #include "image/calls.h"
 
+#include <sys/stat.h>
+
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <memory>
 #include <string_view>
 #include <utility>
 
+#include "cli/interrupt_note.h"
 #include "manager/adapter.h"
+#include "output/meter.h"
 #include "output/words.h"
 #include "swarmd/v1/images.calls.h"
 
@@ -35,10 +40,19 @@ Result<Response> Call(Invocation& run, UnaryMethod<Request, Response> method, Re
   return **reply;
 }
 
+// Returns 0 for a pipe.
+std::uint64_t SizeOfArchive(std::FILE* file) {
+  struct stat info{};
+  const bool is_known = fstat(fileno(file), &info) == 0 && S_ISREG(info.st_mode);
+  return is_known ? static_cast<std::uint64_t>(info.st_size) : 0;
+}
+
 // Sends one piece at a time, so that memory does not grow with the file. It stops early if the
 // node has ended the call.
-Status SendArchive(std::FILE* file, const std::string& path, std::string name,
-                   ClientStream& stream) {
+Status SendArchive(std::FILE* file, const std::string& path, std::string name, ClientStream& stream,
+                   Meter& meter) {
+  const std::uint64_t size = SizeOfArchive(file);
+  std::uint64_t bytes = 0;
   do {
     api::LoadImagesRequest piece;
     piece.set_name(std::exchange(name, {}));
@@ -46,9 +60,11 @@ Status SendArchive(std::FILE* file, const std::string& path, std::string name,
     data.resize(kPieceBytes);
     data.resize(std::fread(data.data(), 1, data.size(), file));
     if (std::ferror(file) != 0) return CannotRead(path);
+    bytes += data.size();
     const auto sent = std::make_shared<Mailbox<bool>>();
     stream.Send(Payload::Of(std::move(piece)), [sent](bool ok) { sent->Put(ok); });
     if (!sent->Take()) break;
+    meter.Bytes(bytes, size);
   } while (std::feof(file) == 0);
   stream.CloseSend();
   return Status::Ok();
@@ -85,7 +101,14 @@ Result<api::LoadImagesResponse> LoadImages(Invocation& run, std::FILE* file,
   Answers answers(stream);
   // The answer is asked for before the upload, so that a refusal is noticed at once.
   answers.Wait(Duration::zero());
-  SWARM_RETURN_IF_ERROR(SendArchive(file, source, name, *stream));
+  Meter meter(run, "Sending " + source);
+  const InterruptNote note(run, "the cluster discards what it has received of " + source +
+                                    "; run the command again to send it");
+  SWARM_RETURN_IF_ERROR(SendArchive(file, source, name, *stream, meter));
+  note.Set("the cluster has received " + source +
+           ", and may still store it; it is safe to run the command again");
+  while (!answers.Wait(std::chrono::milliseconds(100)))
+    meter.Text("the managers are checking and storing it");
   const Answers::Message answer = answers.Next();
   if (answer.ok() && !*answer) return Status(Code::kInternal, "the node sent no answer");
   const Result<Payload> reply =

@@ -1,4 +1,5 @@
 // swarmctl init ssh://HOST and swarmctl node add.
+#include <fmt/format.h>
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -10,6 +11,7 @@
 #include <set>
 #include "access/remote.h"
 #include "base/node_name.h"
+#include "cli/interrupt_note.h"
 #include "cli/registration.h"
 #include "cluster/join_command.h"
 #include "cluster/membership_commands.h"
@@ -20,6 +22,7 @@
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
 #include "nodes/node_summary.h"
+#include "output/meter.h"
 #include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
@@ -132,6 +135,10 @@ Status InitThroughSsh(Invocation& run) {
                          RemoteMachine::Open(run, run.arguments[0], &password));
   SWARM_ASSIGN_OR_RETURN(const std::string name, ContextForNewCluster(run, contexts, machine));
   ReleaseFolder folder(run);
+  const InterruptNote note = InterruptNote::ForRestOfCommand(
+      run, "the setup of " + machine.host() +
+               " is not complete, and the machine finishes an installation "
+               "that has begun; run the command again to continue");
   SWARM_RETURN_IF_ERROR(InstallOrStart(machine, folder));
   SWARM_RETURN_IF_ERROR(machine.AllowUser());
   SWARM_ASSIGN_OR_RETURN(contexts, ReadContexts(run.environment));
@@ -267,12 +274,19 @@ Status AddMachines(Invocation& run) {
     }
     machines.push_back(std::move(machine));
   }
-  for (RemoteMachine& machine : machines) {
+  const InterruptNote note = InterruptNote::ForRestOfCommand(run, "no machine was changed");
+  for (std::size_t done = 0; RemoteMachine& machine : machines) {
+    note.Set(
+        fmt::format("{} have joined. The setup of {} is not complete, and the machine finishes an "
+                    "installation that has begun; run the command again to continue",
+                    CountText(done++, machines.size(), "machines"), machine.host()));
+    if (machines.size() > 1) machine.Say(fmt::format("Machine {} of {}", done, machines.size()));
     SWARM_RETURN_IF_ERROR(InstallOrStart(machine, folder));
     SWARM_RETURN_IF_ERROR(BringPlugins(run, machine, password));
     SWARM_RETURN_IF_ERROR(AddMachine(run, machine, plans[machine.address()],
                                      role == "manager" ? tokens.manager() : tokens.worker()));
   }
+  note.Set("all machines have joined; `swarmctl network check` tests the ports between them");
   WarnOfMixedVersions(run);
   CheckNetworkOf(run, machines);
   return {};

@@ -6,6 +6,7 @@
 #include <utility>
 #include "cli/errors.h"
 #include "cli/programs.h"
+#include "output/meter.h"
 #include "output/words.h"
 
 namespace swarm::ctl {
@@ -113,7 +114,10 @@ Result<ReleaseFiles> ReleaseFolder::Find(const std::string& architecture, bool p
 Result<std::string> ReleaseFolder::ReleaseOfArchive(const std::string& path) {
   std::string& release = releases_[path];
   if (!release.empty()) return release;
-  const ProgramOutput listed = CaptureProgram(run_, {.command = {"tar", "-tzf", path}});
+  Meter meter(run_, std::filesystem::path(path).filename());
+  const ProgramOutput listed =
+      CaptureProgram(run_, {.command = {"tar", "-tzf", path},
+                            .while_running = [&meter] { meter.Text("checking the archive"); }});
   if (listed.err.empty()) SWARM_RETURN_IF_ERROR(listed.status);
   const std::string top = listed.out.substr(0, listed.out.find('/'));
   if (!listed.status.ok() || !top.starts_with("swarmd-")) {

@@ -2,6 +2,9 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
@@ -16,6 +19,9 @@ namespace swarm::ctl {
 namespace {
 
 constexpr const char* kRemoteScript =
+#include "base/fd.h"
+#include "image/calls.h"
+#include "output/meter.h"
 #include "remote_script.inc"
     ;
 // The remote command's output is printed between these marks, so a missing mark means a failed
@@ -34,6 +40,18 @@ std::map<std::string, std::string> FactLines(const std::string& text) {
     if (equals != std::string::npos) values[line.substr(0, equals)] = line.substr(equals + 1);
   }
   return values;
+}
+
+// What the user waits for during a function of remote.sh. Empty for those that take no time.
+std::string_view ActivityOfCall(std::string_view function) {
+  static const std::map<std::string_view, std::string_view> kActivities = {
+      {"await_ready", "waiting until the node is ready"},
+      {"install_release", "installing"},
+      {"join_cluster", "joining the cluster"},
+      {"start", "starting swarmd"},
+      {"uninstall_node", "uninstalling"}};
+  const auto found = kActivities.find(function);
+  return found == kActivities.end() ? std::string_view() : found->second;
 }
 
 }  // namespace
@@ -130,9 +148,16 @@ Status RemoteMachine::BecomeRoot(std::string* password) {
 
 // The braces keep the shell from running a script that has arrived only in part.
 Result<std::string> RemoteMachine::Call(const std::vector<std::string>& call) const {
+  const std::string_view activity = ActivityOfCall(call.front());
+  Meter meter(*run_, host());
+  const auto show = [&, began = run_->environment.steady()] {
+    const auto seconds = (run_->environment.steady() - began) / std::chrono::seconds(1);
+    if (!activity.empty()) meter.Text(fmt::format("{} ({} s)", activity, seconds));
+  };
   std::string script = password_line_ + "{\n" + kRemoteScript;
   for (const std::string& word : call) script += QuotedForSh(word) + " ";
-  return Ssh(root_shell_, {.command = {}, .input = script + "\n} < /dev/null\n"});
+  return Ssh(root_shell_,
+             {.command = {}, .input = script + "\n} < /dev/null\n", .while_running = show});
 }
 
 Status RemoteMachine::Run(const std::vector<std::string>& call) {
@@ -190,10 +215,20 @@ Status RemoteMachine::Upload(const ReleaseFiles& files) {
       absl::StrCat("rm -rf ", kUploadFolder, " && mkdir -m 700 ", kUploadFolder, " && ");
   for (const std::string& path : files.paths) {
     const std::string name = std::filesystem::path(path).filename();
-    Say("Sending " + name);
+    const base::Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file) return CannotRead(path);
+    std::error_code error;
+    const std::uint64_t size = std::filesystem::file_size(path, error);
+    if (error) return Bad("cannot read " + path + ": " + error.message());
+    Say(fmt::format("Sending {} ({})", name, IecBytes(size)));
+    Meter meter(*run_, host());
+    const auto show = [&] {
+      meter.Bytes(static_cast<std::uint64_t>(std::max<off_t>(lseek(file.get(), 0, SEEK_CUR), 0)),
+                  size);
+    };
     SWARM_RETURN_IF_ERROR(Ssh(absl::StrCat(std::exchange(prepare, ""), "cat > ", kUploadFolder, "/",
                                            name, " || { rm -rf ", kUploadFolder, "; false; }"),
-                              {.command = {}, .input_file = path})
+                              {.command = {}, .input_file = file.get(), .while_running = show})
                               .status());
   }
   return {};

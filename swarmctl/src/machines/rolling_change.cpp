@@ -1,12 +1,14 @@
 #include "machines/rolling_change.h"
 
 #include <absl/strings/str_cat.h>
+#include <fmt/format.h>
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include "backup/backup_command.h"
 #include "base/host_port.h"
 #include "cli/errors.h"
+#include "cli/interrupt_note.h"
 #include "cluster/join_command.h"
 #include "machines/upgrade_order.h"
 #include "manager/resolve.h"
@@ -67,9 +69,14 @@ Status RollingChange::Apply() {
     run_.out += verb_ == "upgrade" ? "No node needs an upgrade.\n" : "No node needs a change.\n";
     return {};
   }
+  const InterruptNote note = InterruptNote::ForRestOfCommand(run_, "no node was changed");
   SWARM_RETURN_IF_ERROR(TakeBackup());
   while (!pending_.empty()) {
-    const Status status = ChangeNext();
+    const std::string id = NextNode();
+    note.Set(StateWhileChanging(id));
+    machines_.at(id).Say(
+        fmt::format("Node {} of {}", up_to_date_.size() + 1, up_to_date_.size() + pending_.size()));
+    const Status status = Change(id);
     if (!status.ok())
       return {Code::kFailedPrecondition,
               status.message() + "\nThe " + verb_ +
@@ -296,12 +303,32 @@ Status RollingChange::CheckChangedNodes() {
       std::chrono::seconds(70));
 }
 
-Status RollingChange::ChangeNext() {
-  // Take the first pending node in the current order of `nodes_`. That order may differ from the
-  // plan's, because the leader may have changed.
+std::string RollingChange::StateWhileChanging(const std::string& id) const {
+  std::vector<std::string> done;
+  std::vector<std::string> waiting;
+  for (const pb::Node& node : nodes_) {
+    if (up_to_date_.contains(node.id())) done.push_back(plugin_list::NameOf(node));
+    if (pending_.contains(node.id()) && node.id() != id)
+      waiting.push_back(plugin_list::NameOf(node));
+  }
+  const auto list = [](const std::vector<std::string>& names) {
+    return names.empty() ? "none" : Shortened(Join(names, ", "), 200);
+  };
+  return fmt::format(
+      "the {0} has stopped at {1}, which finishes an installation that has begun. Nodes "
+      "that are {0}d: {2}. Not yet begun: {3}. Tasks keep running; run the command again to "
+      "continue",
+      verb_, machines_.at(id).host(), list(done), list(waiting));
+}
+
+// The current order of `nodes_` may differ from the plan's, because the leader may have changed.
+std::string RollingChange::NextNode() const {
   const auto next = std::ranges::find_if(
       nodes_, [this](const pb::Node& node) { return pending_.contains(node.id()); });
-  const std::string id = next == nodes_.end() ? pending_.begin()->first : next->id();
+  return next == nodes_.end() ? pending_.begin()->first : next->id();
+}
+
+Status RollingChange::Change(const std::string& id) {
   const NodeStep step = pending_.extract(id).mapped();
   RemoteMachine& machine = machines_.at(id);
   SWARM_RETURN_IF_ERROR(step.send());

@@ -60,7 +60,10 @@ class RollingChange {
   Status ReadRunningTasks(const std::string& node_id, std::set<std::string>* ids);
   Status AwaitNodeReady(const std::string& id);
   Status CheckChangedNodes();
-  Status ChangeNext();
+  std::string NextNode() const;
+  // Says what an interrupt leaves behind.
+  std::string StateWhileChanging(const std::string& id) const;
+  Status Change(const std::string& id);
 
   Invocation& run_;
   const std::string verb_;
