@@ -165,19 +165,26 @@ TEST_F(LocalVolumesTest, PruneDeletesOnlyWhatWasShownAndIsStillUnused) {
         "volume { executor: 'docker' }"}) {
     Add("kept", fields);
   }
-  EXPECT_THAT(Run({"volume", "prune", "--dry-run", "--force"}).out,
+  EXPECT_THAT(Run({"volume", "prune", "--all", "--dry-run", "--force"}).out,
               AllOf(HasSubstr("old"), Not(HasSubstr("kept"))));
-  EXPECT_THAT(Run({"volume", "prune"}).err, HasSubstr("add --force"));
+  EXPECT_THAT(Run({"volume", "prune", "--all"}).err, HasSubstr("add --force"));
   read_answer_ = [] { return "\n"; };
-  EXPECT_EQ(Run({"volume", "prune"}).exit_code, kFailure);
+  EXPECT_EQ(Run({"volume", "prune", "--all"}).exit_code, kFailure);
   EXPECT_THAT(removed_, ElementsAre());
   read_answer_ = [this] {
     copies_[0].add_services("deployed meanwhile");
     Add("new");
     return "y\n";
   };
-  EXPECT_THAT(Run({"volume", "prune"}).out, HasSubstr("Deleted 1 volume (2.0 KiB)."));
+  EXPECT_THAT(Run({"volume", "prune", "--all"}).out, HasSubstr("Deleted 1 volume (2.0 KiB)."));
   EXPECT_THAT(removed_, ElementsAre("old"));
+}
+
+TEST_F(LocalVolumesTest, PruneSparesNamedVolumes) {
+  Add("shop_data", "stack: 'shop'");
+  Add("of-a-slot", "volume { kind: SLOT }");
+  EXPECT_THAT(Run({"volume", "prune", "-f"}).err, HasSubstr("add --all:\n  shop_data on w1"));
+  EXPECT_THAT(removed_, ElementsAre("of-a-slot"));
 }
 
 TEST_F(LocalVolumesTest, AnExportReplacesItsFileOnlyWhenItIsWhole) {

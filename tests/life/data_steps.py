@@ -143,7 +143,7 @@ def remove(life):
 
 @step(Kind.ACTION)
 def prune(life):
-    life.user.swarmctl("volume", "prune", "--force")
+    life.user.swarmctl("volume", "prune", "--all", "--force")
     yield
     life.cluster.await_nodes()
     needed = {name for releases in life.user.releases.values() for volumes in releases for name in volumes}

@@ -9,6 +9,7 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "registry/reference.h"
+#include "stacks/short_names.h"
 #include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
@@ -78,9 +79,11 @@ Status RunOwner(Invocation& run, const std::string& kind) {
   if (!IsPlainOwnerName(owner.stack, "_.-"))
     return run.Misused("--stack takes a stack's name, not a pattern");
   if (sets_owner || forgets || !run.arguments.empty()) {
-    SWARM_ASSIGN_OR_RETURN(
-        const std::string given,
-        run.OneArgument("the " + kind + "'s name is missing", "owner takes at most 1 argument"));
+    SWARM_ASSIGN_OR_RETURN(std::string given, run.OneArgument("the " + kind + "'s name is missing",
+                                                              "owner takes at most 1 argument"));
+    if (kind == access::kOwnedVolume) {
+      SWARM_ASSIGN_OR_RETURN(given, NamedVolume(run, given));
+    }
     SWARM_ASSIGN_OR_RETURN(owner.name, OwnedName(kind, given));
     list.mutable_filters()->add_names(access::OwnerRecordName(kind, owner.name));
   }

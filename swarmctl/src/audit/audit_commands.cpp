@@ -15,6 +15,7 @@
 #include "manager/names_by_id.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
+#include "stacks/short_names.h"
 #include "swarmd/v1/audit.calls.h"
 #include "tasks/logs.h"
 
@@ -174,7 +175,7 @@ Status History(Invocation& run) {
                          run.OneArgument("service ID missing", "history takes exactly 1 argument"));
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
   // The history is also available for a removed service, and in a cluster without a leader.
-  const Result<pb::Service> service = FindService(run.client, name);
+  const Result<pb::Service> service = FindNamedService(run, name, Purpose::kShow);
   const Code code = service.status().code();
   if (!service.ok() && code != Code::kNotFound && code != Code::kUnavailable) {
     return service.status();

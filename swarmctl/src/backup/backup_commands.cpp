@@ -5,6 +5,7 @@
 #include "backup/backup_calls.h"
 #include "cli/registration.h"
 #include "output/listing.h"
+#include "stacks/short_names.h"
 #include "storage/archive_output.h"
 #include "storage/local_volumes.h"
 #include "swarmd/v1/backup_repository.calls.h"
@@ -16,10 +17,12 @@ using ::swarmd::v1::Backup;
 using ::swarmd::v1::BackupRequest;
 
 // Strips the slash that a shell's completion appends to a folder.
-std::string BackupNameIn(const Invocation& run) {
+Result<std::string> BackupNameIn(Invocation& run) {
   std::string name = run.arguments.empty() ? "" : run.arguments.front();
   if (name.size() > 1 && name.ends_with('/')) name.pop_back();
-  return name;
+  // With --stack, the volume need not belong to the project in this folder.
+  if (name.empty() || run.flags.Given("stack")) return name;
+  return NamedVolume(run, name);
 }
 
 Result<std::vector<Backup>> BackupsNamed(Invocation& run, const std::string& name) {
@@ -40,7 +43,9 @@ Result<BackupRequest> BackupRequestOf(Invocation& run, std::size_t files = 0) {
   if (run.arguments.size() > files + 1)
     return run.Misused("name one volume, or a stack with --stack");
   BackupRequest request;
-  if (run.arguments.size() > files) request.set_name(BackupNameIn(run));
+  if (run.arguments.size() > files) {
+    SWARM_ASSIGN_OR_RETURN(*request.mutable_name(), BackupNameIn(run));
+  }
   request.set_stack(run.flags.String("stack"));
   request.set_node(run.flags.String("node"));
   if (run.flags.Given("at")) {
@@ -92,7 +97,8 @@ void ShowBackups(Invocation& run, Form form, const std::vector<Backup>& all) {
 }
 
 Status ListBackupHistory(Invocation& run, Form form) {
-  SWARM_ASSIGN_OR_RETURN(auto all, BackupsNamed(run, BackupNameIn(run)));
+  SWARM_ASSIGN_OR_RETURN(const std::string name, BackupNameIn(run));
+  SWARM_ASSIGN_OR_RETURN(auto all, BackupsNamed(run, name));
   std::erase_if(all, [&run](const Backup& backup) {
     return run.flags.Given("stack") && backup.stack() != run.flags.String("stack");
   });

@@ -9,6 +9,7 @@
 #include "monitoring/usage.h"
 #include "nodes/node_summary.h"
 #include "output/listing.h"
+#include "stacks/short_names.h"
 #include "swarmd/v1/usage.calls.h"
 
 namespace swarm::ctl {
@@ -140,7 +141,7 @@ Status Stats(Invocation& run) {
     return run.Misused("--nodes shows whole nodes, so it takes no service, --tasks or --stack");
   }
   for (const std::string& name : run.arguments) {
-    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, name));
+    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindNamedService(run, name, Purpose::kShow));
     request.add_service_ids(service.id());
   }
   SWARM_ASSIGN_OR_RETURN(api::GetUsageResponse usage,

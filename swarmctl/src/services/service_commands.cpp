@@ -71,7 +71,7 @@ Status InspectService(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("service ID missing", "inspect command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindNamedService(run, text, Purpose::kShow));
   return ShowOne(run, service, [&]() -> Status {
     pb::ListTasksRequest::Filters filters;
     filters.add_service_ids(service.id());
@@ -89,7 +89,7 @@ Status TasksOfService(Invocation& run) {
   pb::ListTasksRequest request;
   std::vector<pb::Service> named;
   for (const std::string& text : run.arguments) {
-    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindNamedService(run, text, Purpose::kShow));
     request.mutable_filters()->add_service_ids(service.id());
     named.push_back(service);
   }
@@ -105,11 +105,10 @@ Status ServiceLogs(Invocation& run) {
   task_output::LogQuery query;
   const bool removed = run.flags.Bool("removed");
   for (const std::string& text : run.arguments) {
-    Result<pb::Service> service = FindService(run.client, text);
-    if (service.status().code() == Code::kNotFound && !removed) {
-      SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run, text));
-      if (of_stack) service = *of_stack;
-    }
+    // A removed service's name must not lead to a service of some other stack.
+    const Result<pb::Service> service = removed && !StackOfProject(run).ok()
+                                            ? FindService(run.client, text)
+                                            : FindNamedService(run, text, Purpose::kShow);
     if (service.ok()) {
       selector.add_service_ids(service->id());
     } else if (service.status().code() != Code::kNotFound) {
@@ -118,8 +117,10 @@ Status ServiceLogs(Invocation& run) {
       return {Code::kNotFound,
               service.status().message() + "\nhint: --removed shows the logs of a removed service"};
     }
-    if (removed)
-      query.add_service_names(service.ok() ? service->spec().annotations().name() : text);
+    if (!removed) continue;
+    query.add_service_names(service.ok() ? service->spec().annotations().name() : text);
+    if (const auto stack = StackOfProject(run); stack.ok() && !service.ok())
+      query.add_service_names(convert::ServiceName(*stack, text));
   }
   return ShowLogs(run, selector, std::move(query));
 }
@@ -295,7 +296,7 @@ Status UpdateService(Invocation& run) {
   if (run.flags.Bool("rollback") && ChangesSpec(run.flags)) {
     return run.Misused("--rollback cannot be combined with other changes");
   }
-  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindNamedService(run, text, Purpose::kChange));
   if (run.flags.Bool("rollback")) return UndoLastUpdate(run, service);
   pb::UpdateServiceRequest request = UpdateOf(service);
   SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kUpdate, request.mutable_spec()));
@@ -323,7 +324,7 @@ Result<pb::UpdateServiceRequest> ScalingOf(Invocation& run, const std::string& t
   const auto replicas = ParseUint(text.substr(equal + 1), 10, 64);
   if (!replicas.ok()) return run.Misused("a service to scale is written like web=3: " + text);
   const std::string name = text.substr(0, equal);
-  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, name));
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindNamedService(run, name, Purpose::kChange));
   if (!service.spec().has_replicated()) {
     return Status(Code::kFailedPrecondition,
                   "service " + name + " is not replicated: only replicated services can be scaled");
@@ -364,7 +365,7 @@ Result<std::vector<std::vector<pb::Service>>> ServicesToRestart(Invocation& run)
   std::vector<pb::Service> others;
   std::set<std::string> stacks;
   for (const std::string& text : run.arguments) {
-    SWARM_ASSIGN_OR_RETURN(pb::Service service, FindService(run.client, text));
+    SWARM_ASSIGN_OR_RETURN(pb::Service service, FindNamedService(run, text, Purpose::kChange));
     const std::string stack = model::Of(service).stack();
     if (!stack.empty() && stacks.insert(stack).second) {
       SWARM_ASSIGN_OR_RETURN(const auto listed, ServicesOf(run.client, stack));
@@ -398,7 +399,7 @@ Status Rollback(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string text,
       run.OneArgument("service ID missing", "rollback command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindNamedService(run, text, Purpose::kChange));
   swarmd::v1::GetRollbackTargetRequest question;
   question.set_service_id(service.id());
   const auto target = run.client.Call(swarmd::v1::Releases::kGetRollbackTarget, question);
@@ -428,7 +429,7 @@ Status RemoveNamedServices(Invocation& run) {
   std::vector<pb::Service> removed;
   SWARM_RETURN_IF_ERROR(
       run.ForEach("service ID missing", [&run, &removed](const std::string& text) -> Status {
-        SWARM_ASSIGN_OR_RETURN(pb::Service service, FindService(run.client, text));
+        SWARM_ASSIGN_OR_RETURN(pb::Service service, FindNamedService(run, text, Purpose::kChange));
         pb::RemoveServiceRequest request;
         request.set_service_id(service.id());
         SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveService, request).status());

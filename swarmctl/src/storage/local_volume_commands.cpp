@@ -9,6 +9,7 @@
 
 #include "cli/errors.h"
 #include "cli/registration.h"
+#include "stacks/short_names.h"
 #include "swarmd/v1/local_volumes.calls.h"
 
 namespace swarm::ctl {
@@ -122,7 +123,8 @@ Result<LocalVolume> ChangeCopy(Client& client,
 
 Status ForgetVolumes(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const std::string node, NodeOfCopy(run, "node"));
-  return run.ForEach("volume name missing", [&](const std::string& name) -> Status {
+  return run.ForEach("volume name missing", [&](const std::string& text) -> Status {
+    SWARM_ASSIGN_OR_RETURN(const std::string name, NamedVolume(run, text));
     SWARM_ASSIGN_OR_RETURN(
         const auto copy,
         ChangeCopy(run.client, swarmd::v1::LocalVolumes::kForgetLocalVolume, name, node));
@@ -151,6 +153,19 @@ Result<std::vector<LocalVolume>> PrunableCopies(Invocation& run) {
   return copies;
 }
 
+// As in Docker, only the volumes that nobody has named go without --all.
+bool IsSparedForItsName(const Invocation& run, const LocalVolume& copy) {
+  return copy.volume().kind() == NodeVolume::NAMED && !run.flags.Bool("all");
+}
+
+// Takes the copies that `stays` selects out of the list, and names them after `sentence`.
+void SpareCopies(Invocation& run, const std::function<bool(const LocalVolume&)>& stays,
+                 const std::string& sentence, std::vector<LocalVolume>* copies) {
+  const auto kept = std::ranges::stable_partition(*copies, std::not_fn(stays));
+  NameDataLeft(run, sentence, {kept.begin(), kept.end()});
+  copies->erase(kept.begin(), kept.end());
+}
+
 // Returns the copies that the user has agreed to and that are still unused after the answer.
 Result<std::vector<LocalVolume>> ConfirmPrune(Invocation& run,
                                               const std::vector<LocalVolume>& shown) {
@@ -175,13 +190,14 @@ Result<std::vector<LocalVolume>> ConfirmPrune(Invocation& run,
 Status PruneVolumes(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("prune"));
   SWARM_ASSIGN_OR_RETURN(auto copies, PrunableCopies(run));
-  const auto kept =
-      std::ranges::stable_partition(copies, std::not_fn(&LocalVolume::kept_for_rollback));
-  NameDataLeft(run,
-               "These volumes are kept, because a rollback would need them. To delete them anyway, "
-               "use `swarmctl volume rm`:",
-               {kept.begin(), kept.end()});
-  copies.erase(kept.begin(), kept.end());
+  SpareCopies(run, &LocalVolume::kept_for_rollback,
+              "These volumes are kept, because a rollback would need them. To delete them anyway, "
+              "use `swarmctl volume rm`:",
+              &copies);
+  SpareCopies(
+      run, std::bind_front(IsSparedForItsName, std::cref(run)),
+      "These unused volumes are kept, because they have names. To delete them too, add --all:",
+      &copies);
   if (copies.empty()) {
     run.out += "There are no unused local volumes to delete.\n";
     return Status::Ok();
@@ -374,22 +390,22 @@ Command ForgetVolumeCommand() {
 const RegisteredCommand kForgetVolumeCommand(ForgetVolumeCommand, {.group = "volume"});
 
 Command PruneVolumesCommand() {
-  return {
-      "prune",
-      {},
-      "",
-      "Delete the local volumes that no service mounts",
-      {{"dry-run", 0, FlagKind::kBool, "", "Only list the volumes"},
-       {"force", 'f', FlagKind::kBool, "", "Do not ask for confirmation"},
-       VolumeNodeFlag("Only volumes of this node"),
-       WholeTextFlag()},
-      {},
-      PruneVolumes,
-      Completes::kNothing,
-      "Lists the volumes and asks before it deletes them. The list includes the volumes of "
-      "removed\n"
-      "stacks. The command keeps volumes that a rollback would need, the folders of bind mounts,\n"
-      "and the volumes of nodes that are down."};
+  return {"prune",
+          {},
+          "",
+          "Delete the unnamed local volumes that no service mounts",
+          {{"all", 'a', FlagKind::kBool, "",
+            "Also delete named volumes, such as those of removed stacks"},
+           {"dry-run", 0, FlagKind::kBool, "", "Only list the volumes"},
+           {"force", 'f', FlagKind::kBool, "", "Do not ask for confirmation"},
+           VolumeNodeFlag("Only volumes of this node"),
+           WholeTextFlag()},
+          {},
+          PruneVolumes,
+          Completes::kNothing,
+          "Lists the volumes and asks before it deletes them. The command keeps volumes that a "
+          "rollback\n"
+          "would need, the folders of bind mounts, and the volumes of nodes that are down."};
 }
 
 const RegisteredCommand kPruneVolumesCommand(PruneVolumesCommand, {.group = "volume"});

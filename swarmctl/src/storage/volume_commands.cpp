@@ -11,6 +11,7 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "services/service_flags.h"
+#include "stacks/short_names.h"
 #include "storage/local_volume_commands.h"
 #include "swarmkit/v1/control.calls.h"
 
@@ -222,11 +223,12 @@ Status ListVolumes(Invocation& run) {
   return Status::Ok();
 }
 
-// Calls `cluster` if `text` names a cluster volume and --node is not given. Otherwise calls
+// Calls `cluster` if `argument` names a cluster volume and --node is not given. Otherwise calls
 // `local`.
-Status WithVolume(Invocation& run, const std::string& text,
+Status WithVolume(Invocation& run, const std::string& argument,
                   Status (*local)(Invocation&, const std::string&),
                   const std::function<Status(const pb::Volume&)>& cluster) {
+  SWARM_ASSIGN_OR_RETURN(const std::string text, NamedVolume(run, argument));
   if (run.flags.Given("node")) return local(run, text);
   const Result<pb::Volume> volume = FindVolume(run.client, text);
   if (volume.ok()) {
@@ -304,7 +306,8 @@ Status UpdateVolume(Invocation& run) {
   if (!run.flags.Given("availability") && !run.flags.Given("label")) {
     return run.Misused("nothing to update: give --availability or --label");
   }
-  SWARM_ASSIGN_OR_RETURN(const pb::Volume volume, FindVolume(run.client, text));
+  SWARM_ASSIGN_OR_RETURN(const std::string name, NamedVolume(run, text));
+  SWARM_ASSIGN_OR_RETURN(const pb::Volume volume, FindVolume(run.client, name));
   pb::UpdateVolumeRequest request;
   request.set_volume_id(volume.id());
   *request.mutable_volume_version() = volume.meta().version();

@@ -16,11 +16,13 @@
 
 #include "base/fd.h"
 #include "cli/errors.h"
+#include "cli/interrupt_note.h"
 #include "cli/registration.h"
 #include "image/calls.h"
 #include "manager/resolve.h"
-#include "output/display.h"
+#include "output/meter.h"
 #include "output/words.h"
+#include "stacks/short_names.h"
 #include "storage/archive_output.h"
 #include "swarmd/v1/local_volumes.calls.h"
 
@@ -40,12 +42,7 @@ class TransferCall {
   // `output` receives the archive of an export.
   TransferCall(Invocation& run, const std::string& volume, Answers answers,
                ArchiveOutput* output = nullptr)
-      : run_(run),
-        answers_(std::move(answers)),
-        output_(output),
-        columns_(run.environment.columns ? run.environment.columns() : 0),
-        display_(volume, columns_),
-        shown_at_(run.environment.steady()) {}
+      : run_(run), answers_(std::move(answers)), output_(output), meter_(run, volume) {}
 
   // Handles the next response, if it comes within `timeout`.
   Status Poll(Duration timeout) {
@@ -62,7 +59,7 @@ class TransferCall {
     if (ended_) return Status::Ok();
     SWARM_ASSIGN_OR_RETURN(const auto response, (*message)->As<VolumeTransfer>());
     if (!response->warning().empty()) {
-      EraseProgress();
+      meter_.Erase();
       run_.Warn(response->warning());
       run_.Flush();
     }
@@ -73,8 +70,10 @@ class TransferCall {
 
   // Waits for the end, and returns the copy that was read or written.
   Result<LocalVolume> Finish() {
-    while (!ended_) SWARM_RETURN_IF_ERROR(Poll(kTransferTick));
-    EraseProgress();
+    Status status;
+    while (status.ok() && !ended_) status = Poll(kTransferTick);
+    meter_.Erase();
+    SWARM_RETURN_IF_ERROR(status);
     if (!copy_)
       return Status(Code::kUnavailable,
                     "the leader closed the connection before the transfer was complete");
@@ -82,34 +81,17 @@ class TransferCall {
   }
 
   void Advance(VolumeTransfer::Step step, std::uint64_t copied, std::uint64_t expected) {
-    constexpr Duration kLogInterval = std::chrono::seconds(5);
     if (expected > 0) expected_ = expected;
-    if (step == VolumeTransfer::DONE || (step == VolumeTransfer::COPYING && copied == 0)) return;
-    const SteadyTime now = run_.environment.steady();
-    const Duration interval = columns_ > 0 ? Duration(kTransferTick) : kLogInterval;
-    if (std::exchange(step_, step) == step && now - shown_at_ < interval) return;
-    shown_at_ = now;
-    std::string text = "copied " + IecBytes(copied);
-    if (expected_ >= copied) text += " of about " + IecBytes(expected_);
-    if (step == VolumeTransfer::STOPPING) text = "stopping the tasks that use the volume";
-    if (step == VolumeTransfer::VERIFYING) text = "verifying";
-    run_.err.AppendRaw(display_.Note(text));
-    run_.Flush();
+    if (step == VolumeTransfer::COPYING && copied > 0) meter_.Bytes(copied, expected_);
+    if (step == VolumeTransfer::STOPPING) meter_.Step("stopping the tasks that use the volume");
+    if (step == VolumeTransfer::VERIFYING) meter_.Step("verifying");
   }
 
  private:
-  void EraseProgress() {
-    run_.err.AppendRaw(display_.Draw({}));
-    run_.Flush();
-  }
-
   Invocation& run_;
   Answers answers_;
   ArchiveOutput* const output_;
-  const int columns_;
-  Display display_;
-  SteadyTime shown_at_;
-  VolumeTransfer::Step step_ = VolumeTransfer::COPYING;
+  Meter meter_;
   std::uint64_t expected_ = 0;
   std::optional<LocalVolume> copy_;
   bool ended_ = false;
@@ -119,6 +101,11 @@ class TransferCall {
 bool IsOutcomeUnknown(const Status& status) {
   return status.code() == Code::kUnavailable || status.code() == Code::kCancelled ||
          status.code() == Code::kDeadlineExceeded || status.code() == Code::kAborted;
+}
+
+Status WithStateIfInterrupted(const Status& error, const std::string& state) {
+  if (error.code() != Code::kCancelled) return error;
+  return error.WithMessage(error.message() + ": " + Escaped(state));
 }
 
 // Returns a text such as "Moved data (12 MiB) to node w1."
@@ -135,7 +122,7 @@ Status ExportVolume(Invocation& run) {
   if (run.arguments.size() != 2) {
     return run.Misused("name the volume, then the file to write, or - for standard output");
   }
-  const std::string& name = run.arguments[0];
+  SWARM_ASSIGN_OR_RETURN(const std::string name, NamedVolume(run, run.arguments[0]));
   ArchiveOutput output;
   SWARM_RETURN_IF_ERROR(output.Open(run.arguments[1]));
   swarmd::v1::ExportLocalVolumeRequest request;
@@ -145,8 +132,15 @@ Status ExportVolume(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       Answers answers,
       run.client.Open(swarmd::v1::LocalVolumes::kExportLocalVolume, std::move(request)));
-  SWARM_ASSIGN_OR_RETURN(LocalVolume copy,
-                         TransferCall(run, name, std::move(answers), &output).Finish());
+  const std::string state =
+      "volume " + name + " is unchanged, and " +
+      (output.is_file() ? "no file was written" : "the archive is incomplete") +
+      "; run the command again to export it";
+  std::optional<InterruptNote> note;
+  if (!output.is_file()) note.emplace(run, state);
+  auto exported = TransferCall(run, name, std::move(answers), &output).Finish();
+  if (!exported.ok()) return WithStateIfInterrupted(exported.status(), state);
+  LocalVolume& copy = *exported;
   SWARM_RETURN_IF_ERROR(output.Commit());
   // An export does not measure the volume, so its size may be old.
   copy.mutable_volume()->clear_size();
@@ -203,11 +197,24 @@ Status SendImportRequest(ImportLocalVolumeRequest request, ClientStream& stream,
   return sent->Take() ? Status::Ok() : call.Finish().status();
 }
 
+Status SendImportPieces(const ArchiveInput& input, std::string piece, ClientStream& stream,
+                        TransferCall& call) {
+  for (std::uint64_t sent = 0; !piece.empty();) {
+    sent += piece.size();
+    ImportLocalVolumeRequest request;
+    request.mutable_data()->swap(piece);
+    SWARM_RETURN_IF_ERROR(SendImportRequest(std::move(request), stream, call));
+    call.Advance(VolumeTransfer::COPYING, sent, input.size);
+    SWARM_ASSIGN_OR_RETURN(piece, ReadArchivePiece(input, &call));
+  }
+  return Status::Ok();
+}
+
 Status ImportVolume(Invocation& run) {
   if (run.arguments.size() != 2) {
     return run.Misused("name the volume, then the file to read, or - for standard input");
   }
-  const std::string& name = run.arguments[0];
+  SWARM_ASSIGN_OR_RETURN(const std::string name, NamedVolume(run, run.arguments[0]));
   SWARM_ASSIGN_OR_RETURN(const ArchiveInput input, OpenArchiveInput(run.arguments[1]));
   ImportLocalVolumeRequest first;
   first.set_name(name);
@@ -225,15 +232,10 @@ Status ImportVolume(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const auto stream,
                          run.client.OpenStream(swarmd::v1::LocalVolumes::kImportLocalVolume.path));
   TransferCall call(run, name, Answers(stream));
-  SWARM_RETURN_IF_ERROR(SendImportRequest(std::move(first), *stream, call));
-  for (std::uint64_t sent = 0; !piece.empty();) {
-    sent += piece.size();
-    ImportLocalVolumeRequest request;
-    request.mutable_data()->swap(piece);
-    SWARM_RETURN_IF_ERROR(SendImportRequest(std::move(request), *stream, call));
-    call.Advance(VolumeTransfer::COPYING, sent, input.size);
-    SWARM_ASSIGN_OR_RETURN(piece, ReadArchivePiece(input, &call));
-  }
+  Status sent = SendImportRequest(std::move(first), *stream, call);
+  if (sent.ok()) sent = SendImportPieces(input, std::move(piece), *stream, call);
+  SWARM_RETURN_IF_ERROR(WithStateIfInterrupted(
+      sent, "volume " + name + " is unchanged; run the command again to import the archive"));
   ImportLocalVolumeRequest last;
   last.set_end_of_input(true);
   SWARM_RETURN_IF_ERROR(SendImportRequest(std::move(last), *stream, call));
@@ -254,7 +256,7 @@ Status ImportVolume(Invocation& run) {
 Status MoveVolume(Invocation& run) {
   if (run.arguments.size() != 2) return run.Misused("name the volume, then the node to move it to");
   swarmd::v1::MoveLocalVolumeRequest request;
-  request.set_name(run.arguments[0]);
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_name(), NamedVolume(run, run.arguments[0]));
   SWARM_ASSIGN_OR_RETURN(const pb::Node target, FindNode(run.client, run.arguments[1]));
   request.set_target_node_id(target.id());
   SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "from"));
@@ -265,15 +267,16 @@ Status CopyVolume(Invocation& run) {
   if (run.arguments.size() != 2)
     return run.Misused("name the source volume or folder, then the destination volume");
   swarmd::v1::CopyLocalVolumeRequest request;
-  request.set_name(run.arguments[0]);
-  request.set_target_name(run.arguments[1]);
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_name(), NamedVolume(run, run.arguments[0]));
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_target_name(), NamedVolume(run, run.arguments[1]));
+  const std::string name = request.name();
   request.set_replace(run.flags.Bool("replace"));
   request.set_stop(run.flags.Bool("stop"));
   SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "from"));
   SWARM_ASSIGN_OR_RETURN(
       Answers answers,
       run.client.Open(swarmd::v1::LocalVolumes::kCopyLocalVolume, std::move(request)));
-  const auto copy = TransferCall(run, run.arguments[0], std::move(answers)).Finish();
+  const auto copy = TransferCall(run, name, std::move(answers)).Finish();
   if (IsOutcomeUnknown(copy.status()))
     run.Warn("the copy is either complete or has changed nothing; repeat it with --replace");
   if (copy.ok()) run.out += TransferResult("Copied to", *copy, "on");

@@ -5,6 +5,7 @@
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "stacks/short_names.h"
 #include "swarmkit/v1/control.calls.h"
 #include "tasks/logs.h"
 #include "tasks/task_table.h"
@@ -98,7 +99,7 @@ Status InspectTask(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string id,
       run.OneArgument("task ID missing", "inspect command takes exactly 1 argument"));
-  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTask(run.client, id));
+  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindNamedTask(run, id, Purpose::kShow));
   return ShowOne(run, task, [&] { return SummarizeTask(run, task); });
 }
 
@@ -106,7 +107,7 @@ Status TaskLogs(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("missing task IDs");
   pb::LogSelector selector;
   for (const std::string& text : run.arguments) {
-    SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTask(run.client, text));
+    SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindNamedTask(run, text, Purpose::kShow));
     selector.add_task_ids(task.id());
   }
   return ShowLogs(run, selector);
@@ -114,7 +115,7 @@ Status TaskLogs(Invocation& run) {
 
 Status RemoveTask(Invocation& run) {
   return run.ForEach("task ID missing", [&run](const std::string& id) -> Status {
-    SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTask(run.client, id));
+    SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindNamedTask(run, id, Purpose::kChange));
     pb::RemoveTaskRequest request;
     request.set_task_id(task.id());
     SWARM_RETURN_IF_ERROR(run.client.Call(pb::Control::kRemoveTask, request).status());

@@ -13,6 +13,7 @@
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "stacks/short_names.h"
 #include "swarmkit/v1/control.calls.h"
 #include "tasks/task_reason.h"
 
@@ -20,9 +21,10 @@ namespace swarm::ctl {
 namespace {
 
 // Services and nodes are named as everywhere else.
-FilterKey ServiceFilter(Client& client, pb::ListTasksRequest::Filters* filters) {
-  return {"service", [&client, filters](const std::string& text) {
-            SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(client, text));
+FilterKey ServiceFilter(Invocation& run, pb::ListTasksRequest::Filters* filters) {
+  return {"service", [&run, filters](const std::string& text) {
+            SWARM_ASSIGN_OR_RETURN(const pb::Service service,
+                                   FindNamedService(run, text, Purpose::kShow));
             filters->add_service_ids(service.id());
             return Status::Ok();
           }};
@@ -51,7 +53,7 @@ using States = google::protobuf::RepeatedField<int>;
 
 Status ReadTaskFilters(Invocation& run, pb::ListTasksRequest::Filters* filters, States* observed) {
   auto keys = CommonFilters(filters);
-  keys.push_back(ServiceFilter(run.client, filters));
+  keys.push_back(ServiceFilter(run, filters));
   keys.push_back(NodeFilter(run.client, filters));
   keys.push_back(
       WordFilter("desired-state", *pb::TaskState_descriptor(), filters->mutable_desired_states()));

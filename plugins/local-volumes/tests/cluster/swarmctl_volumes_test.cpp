@@ -178,7 +178,7 @@ TEST_F(SwarmctlVolumesTest, CopyingPreservesAllFilesAndVolumesInUseAreProtected)
   Do("swarmctl volume create shop_new --node w1 --label a=b; swarmctl volume create shop_other");
   EXPECT_EQ(Do("swarmctl volume ls -q --node w1 -f label=a=b"), "shop_new\n");
   EXPECT_THAT(Refusal("swarmctl volume ls --node w9"), HasSubstr("w9"));
-  EXPECT_THAT(Do("swarmctl volume rm shop_new; swarmctl volume prune -f"),
+  EXPECT_THAT(Do("swarmctl volume rm shop_new; swarmctl volume prune -af"),
               HasSubstr("Deleted 2 volumes"));
   EXPECT_EQ(Do("swarmctl volume ls --local -q"), "shop_data\n");
   EXPECT_EQ(EmptyStarts(), "");

@@ -708,10 +708,12 @@ TEST_F(StackCommandTest, AServiceIsFoundByItsContainerNameIfNoOtherHasIt) {
   EXPECT_THAT(enter("store"), HasSubstr("shop_db has no running task"));
   EXPECT_THAT(enter("other"), HasSubstr("no service or task is named other"));
   files_["compose.yaml"] = "name: blog";
-  EXPECT_THAT(enter("store"), HasSubstr("shop_db has no running task"));
+  EXPECT_THAT(enter("store"), HasSubstr("no service or task is named store"));
   EXPECT_THAT(enter("db"), HasSubstr("no service or task is named db"));
   add("blog");
   EXPECT_THAT(enter("db"), HasSubstr("blog_db has no running task"));
+  EXPECT_THAT(enter("store"), HasSubstr("blog_db has no running task"));
+  files_.erase("compose.yaml");
   EXPECT_THAT(enter("store"), HasSubstr("blog_db, shop_db"));
 }
 
