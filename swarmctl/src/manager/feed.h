@@ -42,6 +42,8 @@ class Feed {
   Result<News> Take();
   // Returns whether the feed has a Watch stream, so that Take costs the manager nothing.
   bool listens() const { return changes_.has_value(); }
+  // Returns whether Take has news, after `patience` at the latest. Call it only while it listens.
+  bool Wait(Duration patience) { return changes_ && changes_->Wait(patience); }
 
  private:
   Status Begin(News* out);
