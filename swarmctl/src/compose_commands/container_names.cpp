@@ -9,7 +9,7 @@ namespace {
 
 std::string ContainerNameOf(const model::Workload& service, const std::string& ending) {
   const std::string_view chosen = service.Value(option::kContainerName);
-  if (!chosen.empty() && !service.IsOneOff()) return std::string(chosen);
+  if (!chosen.empty()) return std::string(chosen);
   const std::string_view key = model::KeyInCompose(service);
   if (key.empty()) return fmt::format("{}-{}", service.name(), ending);
   return fmt::format("{}-{}-{}", service.stack(), key, ending);
