@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Writes a program's manual pages and bash completion from its own help.
+"""Writes a program's manual pages and shell completion from its own help.
 
 usage: manual.py PROGRAM VERSION FOLDER
 
-The files are FOLDER/<program>/{man,bash-completion}/..., to be installed in share/. Each command has a
+The files are FOLDER/<program>/{man,bash-completion,zsh,fish}/..., to be installed in share/. Each command has a
 page of its own: swarmctl-service-create.1.
 """
 import gzip
@@ -110,6 +110,11 @@ def main():
     parts, commands = write([])
     if "completion" in commands:
         script = output(program, ["completion", "bash"])
+        for shell, path in (("zsh", "zsh/vendor-completions/_%s"), ("fish", "fish/vendor_completions.d/%s.fish")):
+            target = os.path.join(share, path % name)
+            os.makedirs(os.path.dirname(target), exist_ok=True)
+            with open(target, "w") as file:
+                file.write(output(program, ["completion", shell]))
     else:
         flags = re.findall(r"(?<!\S)(?:-\w,)?(--[\w-]+)", "\n".join(line for _, lines in parts for line in lines))
         script = 'complete -o default -W "%s" %s\n' % (" ".join([*commands, *flags]), name)

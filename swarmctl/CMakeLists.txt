@@ -29,7 +29,7 @@ swarm_add_test(swarmctl_test LABEL unit
           tests/events_test.cpp tests/json_test.cpp tests/logs_test.cpp tests/network_check_test.cpp tests/observer_test.cpp tests/output_test.cpp tests/run_test.cpp
           tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp tests/plugins_test.cpp
           tests/described_commands_test.cpp tests/guards_test.cpp tests/local_volumes_test.cpp tests/adapter_test.cpp tests/release_day_test.cpp
-          tests/upgrade_order_test.cpp tests/backup_key_test.cpp tests/one_off_job_test.cpp
+          tests/upgrade_order_test.cpp tests/backup_key_test.cpp tests/one_off_job_test.cpp tests/habits_test.cpp
   LINK swarm_ctl swarm_core_internal swarm_spec_fields)
 
 swarm_add_folders(tests/*)

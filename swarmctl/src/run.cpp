@@ -60,14 +60,17 @@ class Session {
     if (!path_.back()->run) {
       const auto word = FirstWord(*path_.back(), arguments_, global_);
       if (word != arguments_.end())
-        return Fail(UnknownCommandText(path_, *word) + WhyUnknown(looked_up), true);
+        return Fail(UnknownCommandText(path_, *word, WhyUnknown(looked_up)), true);
     }
     if (only_help) return Help();
     std::vector<FlagSpec> specs = global_;
     specs.push_back({"help", 'h', FlagKind::kBool, "", ""});
     Flags flags(std::move(specs));
+    const std::vector<std::string> own_words(
+        arguments_.begin() + static_cast<std::ptrdiff_t>(std::min(leading, arguments_.size())),
+        arguments_.end());
     const Status bad = ParseFlags(leading, &flags);
-    if (!bad.ok()) return Fail(bad.message(), true);
+    if (!bad.ok()) return Fail(bad.message() + MisplacedFlagHint(path_, own_words), true);
     if (flags.Given("help") && flags.Bool("help")) return Help();
     if (!path_.back()->run) return Help();
     for (const std::string& argument : arguments_) {

@@ -49,8 +49,6 @@ TEST_F(RunTest, RefusesUnknownCommands) {
 
 TEST_F(RunTest, SuggestsTheCommandForAWordOfAnotherTool) {
   for (const auto& [line, meant] : std::vector<std::pair<std::string, std::string>>{
-           {"up", "stack deploy"},
-           {"down", "stack remove"},
            {"delete", "stack remove"},
            {"upgrade", "cluster upgrade"},
            {"stack up", "deploy"},

@@ -35,8 +35,8 @@ std::string ConnectionHint(Cause cause, const std::string& socket) {
            " of " + socket + " may use it: run swarmctl as root, or as a member of that group";
   }
   if (cause == Cause::kNoSuchFile) {
-    return "on a laptop, run `swarmctl init ssh://HOST` or `swarmctl context use NAME` first. For "
-           "a remote manager, write -s ssh://USER@HOST\n"
+    return "on a laptop, connect to a cluster with `swarmctl context create NAME ssh://USER@HOST` "
+           "or `swarmctl context use NAME`, or create a cluster with `swarmctl init ssh://HOST`\n"
            "hint: on a node, check that swarmd is running. The socket of a Docker Engine in swarm "
            "mode is /var/run/docker/swarm/control.sock";
   }

@@ -321,7 +321,7 @@ Command AccessCommands() {
                                "How long the grant is valid (default: as long as before)"}}),
         {},
         RenewGrant,
-        Completes::kNothing,
+        Completes::kGrants,
         "The grant keeps its role, stacks, permissions and limits. The old credentials stop "
         "working\n"
         "immediately."},
@@ -332,7 +332,7 @@ Command AccessCommands() {
         WithRightsFlags(),
         {},
         UpdateGrant,
-        Completes::kNothing,
+        Completes::kGrants,
         "The limits are tasks, cpus, memory, addresses, images and streams. Removing a permission\n"
         "or lowering a limit does not affect running services."},
        {"inspect",
@@ -341,7 +341,8 @@ Command AccessCommands() {
         "Show a grant's permissions, limits and usage (default: your own)",
         {FormatFlag()},
         {},
-        InspectGrant},
+        InspectGrant,
+        Completes::kGrants},
        {"ls", {}, "", "List grants", ListFlags(""), {}, ListGrants},
        {"revoke",
         {"rm"},
@@ -349,7 +350,8 @@ Command AccessCommands() {
         "Revoke grants, and close their open sessions",
         {},
         {},
-        RevokeGrants}},
+        RevokeGrants,
+        Completes::kGrants}},
       nullptr};
 }
 

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <optional>
 
+#include "cli/candidates.h"
 #include "cli/flags.h"
+#include "cli/help.h"
 #include "output/words.h"
-#include "storage/local_volumes.h"
-#include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -18,73 +19,30 @@ using namespace std::chrono_literals;
 constexpr Duration kPatience = 2s;
 constexpr std::string_view kFiles = ":files\n";
 
-struct Candidate {
-  std::string word;
-  std::string description;
-};
-using Candidates = std::vector<Candidate>;
-
-template <class Request, class Response, class List, class Name>
-Candidates Names(Client& client, UnaryMethod<Request, Response> method, List list, Name name) {
-  Candidates out;
-  const auto found = client.Call(method, Request());
-  if (!found.ok()) return out;
-  for (const auto& object : list(*found)) out.push_back({name(object), object.id()});
-  return out;
+// A command or a flag that does not say what completes it gets what its usage or its name stands
+// for everywhere in swarmctl.
+Completes UsualCompletion(std::string_view placeholder) {
+  static const std::map<std::string_view, Completes> kUsual = {
+      {"context", Completes::kContexts}, {"domain", Completes::kDomains},
+      {"image", Completes::kImages},     {"project-name", Completes::kStacks},
+      {"release", Completes::kReleases}, {"service", Completes::kServices},
+      {"stack", Completes::kStacks}};
+  const auto found = kUsual.find(placeholder);
+  return found == kUsual.end() ? Completes::kNothing : found->second;
 }
 
-// "web.1", which only the task that is meant to run there is known by.
-std::string NameOfPlace(const pb::Task& task) {
-  if (task.desired_state() > pb::COMPLETE) return task.id();
-  return task.service_annotations().name() + "." +
-         (task.slot() != 0 ? std::to_string(task.slot()) : task.node_id());
-}
-
-Candidates WithLocalVolumes(Client& client, Candidates out) {
-  const auto found = ListLocalVolumes(client, {});
-  if (!found.ok()) return out;
-  for (const LocalVolume& copy : found->volumes()) out.push_back({copy.volume().name(), "local"});
-  return out;
-}
-
-Candidates Objects(Client& client, Completes kind) {
-  const auto named = [](const auto& object) { return object.spec().annotations().name(); };
-  switch (kind) {
-    case Completes::kNodes:
-      return Names(
-          client, pb::Control::kListNodes, [](const auto& r) { return r.nodes(); },
-          [](const pb::Node& node) { return node.description().hostname(); });
-    case Completes::kServices:
-      return Names(
-          client, pb::Control::kListServices, [](const auto& r) { return r.services(); }, named);
-    case Completes::kTasks:
-      return Names(
-          client, pb::Control::kListTasks, [](const auto& r) { return r.tasks(); }, NameOfPlace);
-    case Completes::kClusters:
-      return Names(
-          client, pb::Control::kListClusters, [](const auto& r) { return r.clusters(); }, named);
-    case Completes::kNetworks:
-      return Names(
-          client, pb::Control::kListNetworks, [](const auto& r) { return r.networks(); }, named);
-    case Completes::kSecrets:
-      return Names(
-          client, pb::Control::kListSecrets, [](const auto& r) { return r.secrets(); }, named);
-    case Completes::kConfigs:
-      return Names(
-          client, pb::Control::kListConfigs, [](const auto& r) { return r.configs(); }, named);
-    case Completes::kVolumes:
-      return WithLocalVolumes(client, Objects(client, Completes::kClusterVolumes));
-    case Completes::kLocalVolumes:
-      return WithLocalVolumes(client, {});
-    case Completes::kClusterVolumes:
-      return Names(
-          client, pb::Control::kListVolumes, [](const auto& r) { return r.volumes(); }, named);
-    case Completes::kRoles:
-      return {{"manager", ""}, {"worker", ""}};
-    default:
-      break;
-  }
-  return {};
+// What completes the argument at `index`. In a usage such as "[stack] [release]" or "<stack...>",
+// the last word stands for further arguments too if it has dots.
+Completes ArgumentCompletion(const Command& command, std::size_t index) {
+  if (index > 0 && command.completes_second) return *command.completes_second;
+  if (index > 0 && index >= command.words_before_command) return Completes::kNothing;
+  if (command.completes != Completes::kNothing) return command.completes;
+  const std::vector<std::string> words = base::SplitNonEmpty(command.arguments, " ");
+  if (words.empty() || (index >= words.size() && !words.back().contains("...")))
+    return Completes::kNothing;
+  std::string word = ToLower(words[std::min(index, words.size() - 1)]);
+  std::erase_if(word, [](char c) { return std::string_view("[]<>.").contains(c); });
+  return UsualCompletion(word);
 }
 
 // One line to complete.
@@ -97,11 +55,18 @@ class Line {
     last_ = words_.back();
     words_.pop_back();
     auto rest = words_;
-    command_ = FindCommand(root, rest, flags_).back();
-    const bool second =
-        command_->completes_second && FirstWord(*command_, rest, flags_) != rest.end();
-    listed_ = command_->list_arguments && !second;
-    argument_ = second ? *command_->completes_second : command_->completes;
+    const std::vector<const Command*> path = FindCommand(root, rest, flags_);
+    command_ = path.back();
+    in_compose_ = path.size() > 1 && path[1]->name == "compose";
+    if (path.size() > 2 && !path[1]->flags.empty()) TakeGroupFlags(*path[1], &rest);
+    flags_ = UnshadowedFlags(flags_, command_->flags);
+    for (auto word = FirstWord(*command_, rest, flags_); word != rest.end();
+         word = FirstWord(*command_, rest, flags_)) {
+      arguments_.push_back(*word);
+      rest.erase(rest.cbegin(), word + 1);
+    }
+    listed_ = command_->list_arguments && (arguments_.empty() || !command_->completes_second);
+    argument_ = ArgumentCompletion(*command_, arguments_.size());
     flags_.insert(flags_.end(), command_->flags.begin(), command_->flags.end());
     flags_.push_back({"help", 'h', FlagKind::kBool, "", "Help for " + command_->name});
   }
@@ -117,6 +82,19 @@ class Line {
   }
 
  private:
+  // Takes the words before the group's child out of `rest`, and keeps what they say of the project.
+  void TakeGroupFlags(const Command& group, std::vector<std::string>* rest) {
+    std::vector<std::string> words = words_;
+    words.erase(FirstWord(Command(), words, flags_));
+    const auto count = FirstWord(group, words, flags_) - words.cbegin();
+    words.resize(static_cast<std::size_t>(count));
+    rest->erase(rest->begin(), rest->begin() + count);
+    group_flags_ = Flags(flags_);
+    group_flags_.Shadow(group.flags);
+    // The flags before a mistake still count.
+    (void)group_flags_.Parse(words);
+  }
+
   const FlagSpec* Find(const std::string& word) const {
     const auto found = std::find_if(flags_.begin(), flags_.end(), [&word](const FlagSpec& f) {
       return word == "--" + f.name || (f.shorthand && word == std::string("-") + f.shorthand);
@@ -141,7 +119,9 @@ class Line {
     if (flag.completes == Completes::kFiles) return std::string(kFiles);
     Candidates candidates;
     for (const std::string& choice : flag.choices) candidates.push_back({choice, ""});
-    if (flag.choices.empty()) candidates = Ask(flag.completes);
+    if (flag.choices.empty())
+      candidates =
+          Ask(flag.completes == Completes::kNothing ? UsualCompletion(flag.name) : flag.completes);
     return Print(candidates, before, start);
   }
 
@@ -184,7 +164,14 @@ class Line {
 
   Candidates Ask(Completes kind) const {
     Client client = Connect();
-    return Objects(client, kind);
+    // Standard input is the terminal, and so must not be read for "-f -".
+    Environment environment = environment_;
+    environment.read = [this](const std::string& path) -> Result<std::string> {
+      return path.empty() ? Result<std::string>(std::string()) : environment_.read(path);
+    };
+    Invocation run(client, environment, group_flags_, arguments_);
+    return CandidatesOf(
+        run, in_compose_ && kind == Completes::kServices ? Completes::kProjectServices : kind);
   }
 
   Candidates Listed() const {
@@ -207,7 +194,10 @@ class Line {
   std::string last_;
   const Environment& environment_;
   std::vector<FlagSpec> flags_;
+  Flags group_flags_{std::vector<FlagSpec>()};
+  std::vector<std::string> arguments_;  // the finished ones
   const Command* command_ = nullptr;
+  bool in_compose_ = false;
   Completes argument_ = Completes::kNothing;
   bool listed_ = false;  // the command lists the candidates itself
 };

@@ -57,7 +57,8 @@ _swarmctl() {
     _describe swarmctl candidates
   fi
 }
-compdef _swarmctl swarmctl
+# From a folder of fpath, zsh runs this file as the function itself.
+if [[ $funcstack[1] == _swarmctl ]]; then _swarmctl "$@"; else compdef _swarmctl swarmctl; fi
 )sh";
 
 constexpr const char* kFish =
@@ -90,7 +91,7 @@ Command CompletionCommands() {
               nullptr};
   out.about =
       "The scripts complete commands, flags and the names of objects on the manager that -s or\n"
-      "SWARM_SOCKET selects. To load them in every new shell:\n"
+      "SWARM_SOCKET selects. The installer and the Debian package install them. To do it by hand:\n"
       "  bash  swarmctl completion bash > /etc/bash_completion.d/swarmctl\n"
       "  fish  swarmctl completion fish > ~/.config/fish/completions/swarmctl.fish\n"
       "  zsh   swarmctl completion zsh > \"${fpath[1]}/_swarmctl\"";

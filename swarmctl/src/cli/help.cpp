@@ -1,6 +1,7 @@
 #include "cli/help.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 
@@ -59,7 +60,9 @@ std::string UsageText(const std::vector<const Command*>& path,
   const bool root = path.size() == 1;
   if (root) own.insert(own.end(), global.begin(), global.end());
   out += FormatFlags(own, "Flags");
-  if (!root) out += FormatFlags(global, "Global Flags");
+  if (path.size() > 2 && !path[1]->flags.empty())
+    out += FormatFlags(path[1]->flags, "Flags before the command's name");
+  if (!root) out += FormatFlags(UnshadowedFlags(global, command.flags), "Global Flags");
   if (!command.children.empty()) {
     out += "\nUse \"" + name + " [command] --help\" for more information about a command.\n";
   }
@@ -74,11 +77,13 @@ std::vector<std::string> Equivalents(const std::vector<const Command*>& path,
       {"apply", {"stack deploy"}},
       {"delete", {"stack remove", "service remove"}},
       {"down", {"stack remove"}},
+      {"system", {"image prune", "volume prune", "info"}},
       {"up", {"stack deploy"}},
       {"upgrade", {"cluster upgrade", "stack deploy", "service update"}}};
   const auto found = kEquivalents.find(word);
   if (found == kEquivalents.end()) return {};
   if (path.size() == 1) return found->second;
+  if (word == "system") return {};
   const Command* remove = Child(*path.back(), "rm");
   if (word == "delete") return remove ? std::vector{remove->name} : std::vector<std::string>();
   const std::string group = path.back()->name + " ";
@@ -88,6 +93,22 @@ std::vector<std::string> Equivalents(const std::vector<const Command*>& path,
   if (group == "node " && word == "down") return {"drain"};
   if (group == "node " && word == "up") return {"activate"};
   return {path.front()->name + " " + found->second.front()};
+}
+
+// Docker and Compose have commands such as `up` and `logs` without a group.
+std::vector<std::string> SameWordInGroups(const Command& parent, std::string_view word) {
+  std::vector<std::string> out;
+  for (const char* name : {"compose", "stack", "service", "image", "volume"}) {
+    const Command* group = Child(parent, name);
+    if (group != nullptr && Child(*group, word) != nullptr)
+      out.push_back(group->name + " " + std::string(word));
+  }
+  return out;
+}
+
+bool SpellsFlag(const std::string& word, const FlagSpec& flag) {
+  return word.substr(0, word.find('=')) == "--" + flag.name ||
+         (flag.shorthand != 0 && word == std::string{'-', flag.shorthand});
 }
 
 }  // namespace
@@ -102,21 +123,57 @@ std::string HelpText(const std::vector<const Command*>& path, const std::vector<
          UsageText(path, global);
 }
 
-std::string UnknownCommandText(const std::vector<const Command*>& path, std::string_view name) {
+std::string UnknownCommandText(const std::vector<const Command*>& path, std::string_view name,
+                               const std::string& otherwise) {
   const std::string out =
       "unknown command " + gotext::Quote(name) + " for " + gotext::Quote(PathText(path));
+  if (path.size() == 1 && (name == "login" || name == "logout")) {
+    return out +
+           "\nhint: swarmctl reads the logins that `docker login` saves on this machine. "
+           "--with-registry-auth passes them on to the nodes";
+  }
+  const auto suggest = [&out](const std::vector<std::string>& meant) {
+    return meant.empty() ? out : out + "\n\nDid you mean this?\n\t" + Join(meant, "\n\t") + "\n";
+  };
+  std::vector<std::string> meant = SameWordInGroups(*path.back(), name);
+  if (meant.empty()) meant = Equivalents(path, name);
+  if (!meant.empty()) return suggest(meant);
   std::vector<std::string> names;
   for (const Command& child : path.back()->children) names.push_back(child.name);
-  std::vector<std::string> near;
-  // Docker and Compose have `logs` and `ps` without a group.
-  for (const char* group : {"stack", "service"}) {
-    const Command* parent = Child(*path.back(), group);
-    if (parent != nullptr && Child(*parent, name) != nullptr)
-      near.push_back(parent->name + " " + std::string(name));
+  return suggest(NearWords(name, names)) + otherwise;
+}
+
+std::string MisplacedFlagHint(const std::vector<const Command*>& path,
+                              const std::vector<std::string>& words) {
+  const Command& command = *path.back();
+  const auto misplaced = [&](const FlagSpec& flag) {
+    return std::ranges::any_of(words, [&](const std::string& word) {
+      const auto spells = std::bind_front(SpellsFlag, std::cref(word));
+      return spells(flag) && std::ranges::none_of(command.flags, spells);
+    });
+  };
+  const Command* compose = Child(*path.front(), "compose");
+  if (path.size() < 3 || compose == nullptr) return "";
+  const auto flag = std::ranges::find_if(compose->flags, misplaced);
+  if (flag == compose->flags.end()) return "";
+  if (path[1] == compose)
+    return "\nhint: --" + flag->name +
+           " stands before the command: " + PathText({path[0], path[1]}) + " --" + flag->name +
+           (flag->kind == FlagKind::kBool ? " " : " VALUE ") + command.name;
+  if (path[1]->name != "stack" || (flag->name != "file" && flag->name != "project-name")) return "";
+  return "\nhint: `stack` takes a Compose file with -c, and the project's name as an argument. "
+         "`swarmctl compose` takes -f and -p";
+}
+
+std::vector<FlagSpec> UnshadowedFlags(std::vector<FlagSpec> global,
+                                      const std::vector<FlagSpec>& own) {
+  std::erase_if(global, [&own](const FlagSpec& flag) {
+    return std::ranges::contains(own, flag.name, &FlagSpec::name);
+  });
+  for (FlagSpec& flag : global) {
+    if (std::ranges::contains(own, flag.shorthand, &FlagSpec::shorthand)) flag.shorthand = 0;
   }
-  if (near.empty()) near = Equivalents(path, name);
-  if (near.empty()) near = NearWords(name, names);
-  return near.empty() ? out : out + "\n\nDid you mean this?\n\t" + Join(near, "\n\t") + "\n";
+  return global;
 }
 
 }  // namespace swarm::ctl

@@ -155,7 +155,12 @@ Status ApplyClusterSettings(Invocation& run, const pb::ClusterSpec& settings) {
     if (run.flags.Given("certexpiry")) spec.mutable_ca_config()->clear_node_cert_expiry();
     if (run.flags.Given("external-ca")) spec.mutable_ca_config()->clear_external_cas();
     spec.MergeFrom(settings);
-    SWARM_RETURN_IF_ERROR(CheckNodesCanEncrypt(run));
+    if (const Status able = CheckNodesCanEncrypt(run); !able.ok()) {
+      if (able.code() != Code::kFailedPrecondition) return able;
+      return able.WithMessage(able.message() +
+                              "\nhint: leave out --encrypt if the cluster has one machine, or a "
+                              "private network between its machines");
+    }
     status = run.client.Call(pb::Control::kUpdateCluster, update).status();
     if (status.cause() != Cause::kSequenceConflict) break;
   }

@@ -13,6 +13,16 @@
 namespace swarm::ctl {
 namespace {
 
+// On a node, commands must keep going to its own cluster, also while its swarmd is stopped.
+bool HasNoOtherCluster(const Environment& environment) {
+  const auto is_absent = [](const std::filesystem::path& path) {
+    std::error_code error;
+    return !std::filesystem::exists(path, error) && !error;
+  };
+  return environment.default_context.empty() && is_absent(environment.default_socket) &&
+         is_absent("/etc/swarmd");
+}
+
 Status SaveContext(bool creates, Invocation& run) {
   if (run.arguments.size() < (creates || !run.flags.Given("credentials") ? 2U : 1U))
     return run.Misused(creates ? "name the context and at least one manager"
@@ -46,8 +56,17 @@ Status SaveContext(bool creates, Invocation& run) {
   if (creates && exists.ok())
     return Bad("context " + name +
                " exists\nhint: choose another name, or use `swarmctl context update`");
+  const bool selects =
+      creates && contexts.by_name.size() == 1 && HasNoOtherCluster(run.environment);
+  if (selects) contexts.current = name;
   SWARM_RETURN_IF_ERROR(WriteContexts(run.environment, contexts));
   run.out += Escaped(name) + "\n";
+  if (selects) {
+    run.err += "Note: your commands now go to this context\n";
+  } else if (creates) {
+    run.err +=
+        "Note: to send your commands there, run `swarmctl context use " + Escaped(name) + "`\n";
+  }
   return Status::Ok();
 }
 
@@ -104,31 +123,42 @@ Status ListContexts(Invocation& run) {
 }
 
 Command ContextCommands() {
-  return {"context",
-          {},
-          "",
-          "Save cluster connections and switch between them",
-          {},
-          {{"create",
-            {},
-            "<name> <manager...>",
-            "Save the addresses of a cluster's managers under a name",
-            {},
-            {},
-            std::bind_front(SaveContext, true),
-            Completes::kNothing,
-            "swarmctl tries the managers in turn, and uses the first manager that answers."},
-           {"ls", {"list"}, "", "List contexts", ListFlags(""), {}, ListContexts},
-           {"remove", {"rm"}, "<name...>", "Remove contexts", {}, {}, RemoveContexts},
-           {"update",
-            {},
-            "<name> [manager...]",
-            "Replace the managers or the --credentials of a context",
-            {},
-            {},
-            std::bind_front(SaveContext, false)},
-           {"use", {}, "<name>", "Set the current context", {}, {}, UseContext}},
-          nullptr};
+  return {
+      "context",
+      {},
+      "",
+      "Save cluster connections and switch between them",
+      {},
+      {{"create",
+        {},
+        "<name> <manager...>",
+        "Save the addresses of a cluster's managers under a name",
+        {},
+        {},
+        std::bind_front(SaveContext, true),
+        Completes::kNothing,
+        "swarmctl tries the managers in turn, and uses the first manager that answers, so name all "
+        "of\n"
+        "them. On a machine without swarmd, the first context becomes the current context."},
+       {"ls", {"list"}, "", "List contexts", ListFlags(""), {}, ListContexts},
+       {"remove",
+        {"rm"},
+        "<name...>",
+        "Remove contexts",
+        {},
+        {},
+        RemoveContexts,
+        Completes::kContexts},
+       {"update",
+        {},
+        "<name> [manager...]",
+        "Replace the managers or the --credentials of a context",
+        {},
+        {},
+        std::bind_front(SaveContext, false),
+        Completes::kContexts},
+       {"use", {}, "<name>", "Set the current context", {}, {}, UseContext, Completes::kContexts}},
+      nullptr};
 }
 
 const RegisteredCommand kContextCommands(ContextCommands);

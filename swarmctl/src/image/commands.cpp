@@ -184,7 +184,8 @@ Command ImageCommands() {
             {},
             "",
             "Remove unused images and builds from all nodes",
-            {{"all", 'a', FlagKind::kBool, "", "Also remove loaded images that no service needs"}},
+            {{"all", 'a', FlagKind::kBool, "", "Also remove loaded images that no service needs"},
+             {"force", 'f', FlagKind::kBool, "", "Accepted for Docker; the command never asks"}},
             {},
             Prune},
            {"remove",
@@ -194,7 +195,8 @@ Command ImageCommands() {
             {{"force", 'f', FlagKind::kBool, "",
               "Remove the image even if a service uses it; running tasks are not affected"}},
             {},
-            Remove}},
+            Remove,
+            Completes::kImages}},
           nullptr};
 }
 
