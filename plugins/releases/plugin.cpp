@@ -9,6 +9,7 @@
 #include "slow_releases.h"
 #include "swarm/fingerprint.h"
 #include "swarm/problems.h"
+#include "variable_service.h"
 
 namespace swarm::releases {
 namespace {
@@ -33,7 +34,7 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
   return DeclareProblems(kReleases.Unreadable(), kVersions.Unreadable(), kRollouts.Unreadable(),
-                         &FindSlowReleases);
+                         kVariables.Unreadable(), &FindSlowReleases);
 }
 
 constexpr UnitDescriptor kUnits[] = {

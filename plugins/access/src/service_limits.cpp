@@ -14,6 +14,7 @@
 #include "ownership.h"
 #include "privileges/grant.h"
 #include "registry/reference.h"
+#include "service/payload_version.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::access {
@@ -31,6 +32,7 @@ class ForeignUses {
 
   std::vector<Asked> Of(const pb::ServiceSpec& spec) {
     service_ = spec.annotations().name();
+    annotations_ = &spec.annotations();
     for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
       const auto network = lookups_.Find<pb::Network>(attachment->target());
       // The host network has a separate permission.
@@ -64,10 +66,16 @@ class ForeignUses {
     if (!lookups_.from.Owns(object)) Add({kind, object.name()});
   }
 
-  // A missing secret or config is skipped, because the leader refuses the reference.
+  // A missing secret or config is skipped, because the leader refuses the reference. A permission
+  // names either all its versions or one of them.
   template <class Object>
   void AddPayload(Kind kind, const std::string& id) {
-    if (const auto object = lookups_.Find<Object>(id)) Add(kind, object->spec().annotations());
+    const auto object = lookups_.Find<Object>(id);
+    if (!object) return;
+    const pb::Annotations& annotations = object->spec().annotations();
+    if (lookups_.from.Owns(annotations)) return;
+    const bool names_version = lookups_.from.Permits({kind, annotations.name()}, annotations_);
+    Add({kind, names_version ? annotations.name() : services::NameInStack(annotations)});
   }
 
   // Returns whether the volume belongs to one slot of a service. Its name is generated, so a spec
@@ -106,6 +114,7 @@ class ForeignUses {
 
   Lookups& lookups_;
   std::string service_;
+  const pb::Annotations* annotations_ = nullptr;  // the service's
   std::vector<Asked> found_;
 };
 

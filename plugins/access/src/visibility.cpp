@@ -9,11 +9,13 @@
 #include "access/task_error.h"
 #include "conditions/faults.h"
 #include "ownership.h"
+#include "service/payload_version.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/local_volumes.pb.h"
 #include "swarmd/v1/task_lists.pb.h"
 #include "swarmd/v1/usage.pb.h"
+#include "swarmd/v1/variables.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "swarmkit/v1/watch.pb.h"
@@ -27,6 +29,12 @@ bool IsViewer(const Viewpoint& from) { return from.caller.role == Role::kViewer;
 
 bool OwnsOrMayUse(const Viewpoint& from, const pb::Annotations& object, privileges::Kind kind) {
   return from.Owns(object) || from.Permits({kind, object.name()}, nullptr);
+}
+
+// The permission for a secret or config covers all its versions.
+bool SeesPayload(const Viewpoint& from, const pb::Annotations& object, privileges::Kind kind) {
+  return OwnsOrMayUse(from, object, kind) ||
+         from.Permits({kind, services::NameInStack(object)}, nullptr);
 }
 
 // Each Show overload copies the parts of an object that the caller may see. If the caller may see
@@ -116,14 +124,14 @@ bool Show(const Viewpoint& from, const pb::Network& network, pb::Network* out) {
 }
 
 bool Show(const Viewpoint& from, const pb::Secret& secret, pb::Secret* out) {
-  if (!OwnsOrMayUse(from, secret.spec().annotations(), privileges::Kind::kSecret)) return false;
+  if (!SeesPayload(from, secret.spec().annotations(), privileges::Kind::kSecret)) return false;
   *out = secret;
   HideValues(out->mutable_spec());
   return true;
 }
 
 bool Show(const Viewpoint& from, const pb::Config& config, pb::Config* out) {
-  if (!OwnsOrMayUse(from, config.spec().annotations(), privileges::Kind::kConfig)) return false;
+  if (!SeesPayload(from, config.spec().annotations(), privileges::Kind::kConfig)) return false;
   *out = config;
   if (IsViewer(from)) HideValues(out->mutable_spec());
   return true;
@@ -364,6 +372,16 @@ Status Fill(const Viewpoint& from, const v1::VolumeTransfer& in, v1::VolumeTrans
   return Status::Ok();
 }
 
+// A deployer gets the values, as it does in the specifications of its services.
+Status Fill(const Viewpoint& from, const v1::StackVariables& in, v1::StackVariables* out) {
+  if (!from.caller.Sees(in.stack())) return Status::Ok();
+  *out = in;
+  if (!IsViewer(from)) return Status::Ok();
+  out->set_values_hidden(true);
+  for (v1::StackVariable& variable : *out->mutable_variables()) variable.clear_value();
+  return Status::Ok();
+}
+
 template <class Response>
 Result<std::optional<Payload>> Visible(const Viewpoint& from, const Payload& answer) {
   SWARM_ASSIGN_OR_RETURN(const auto whole, answer.As<Response>());
@@ -407,7 +425,8 @@ AnswerFilter FilterFor(const google::protobuf::Descriptor& response) {
       pb::GetVolumeResponse, pb::ListVolumesResponse, pb::UpdateServiceResponse, pb::WatchMessage,
       pb::SubscribeLogsMessage, v1::TaskListPart, v1::GetTaskSummaryResponse, v1::GetUsageResponse,
       v1::ListRecordsResponse, v1::ListImagesResponse, v1::ListLocalVolumesResponse,
-      v1::ListVolumeNoticesResponse, v1::LocalVolume, v1::VolumeTransfer>(response);
+      v1::ListVolumeNoticesResponse, v1::LocalVolume, v1::VolumeTransfer, v1::StackVariables>(
+      response);
 }
 
 }  // namespace swarm::access

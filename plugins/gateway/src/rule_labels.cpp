@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "kit/text.h"
 #include "model/option_check.h"
+#include "service/payload_version.h"
 
 namespace swarm::gateway {
 namespace {
@@ -49,7 +50,8 @@ void ReadProtection(const model::Service& service, const Routes& routes, OptionC
     // Only the service's own secrets qualify: it may read them, and they cannot be removed while in
     // use.
     for (const pb::SecretReference& secret : service.container().secrets()) {
-      if (secret.secret_name() == *name || base::Split(secret.file().name(), '/').back() == *name)
+      if (services::IsNameOfVersion(secret.secret_name(), *name) ||
+          base::Split(secret.file().name(), '/').back() == *name)
         out->password_secret_id = secret.secret_id().empty() ? "planned" : secret.secret_id();
     }
     if (out->password_secret_id.empty())

@@ -68,7 +68,8 @@ ReleaseService::ReleaseService(ComponentContext& context, InstanceContext& host,
                             return RecorderOf(stack);
                           },
                           verdicts_, keep_}),
-      methods_(context, host.router()) {}
+      methods_(context, host.router()),
+      variables_(context, host.router()) {}
 
 void ReleaseService::Begin(const ViewPtr& view) {
   std::map<std::string, std::map<std::string, ServicePtr>> stacks;
@@ -97,6 +98,7 @@ void ReleaseService::Begin(const ViewPtr& view) {
   methods_.Add(api::Releases::kBeginRelease, this, &ReleaseService::BeginRelease);
   methods_.Add(api::Releases::kEndRelease, this, &ReleaseService::EndRelease);
   methods_.Add(api::Releases::kGetRollbackTarget, this, &ReleaseService::GetTarget);
+  variables_.Begin();
 }
 
 void ReleaseService::OnCommit(const Commit& commit) {

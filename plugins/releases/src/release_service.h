@@ -16,6 +16,7 @@
 #include "rollouts.h"
 #include "swarm/component.h"
 #include "task_counts/monitor.h"
+#include "variable_service.h"
 
 namespace swarm::releases {
 
@@ -80,6 +81,7 @@ class ReleaseService final : public ComponentLogic {
       context_, {.name = "releases"}, std::bind_front(&ReleaseService::Save, this)};
   Rollouts rollouts_;
   kit::ServedMethods methods_;
+  VariableService variables_;
 };
 
 }  // namespace swarm::releases

@@ -159,6 +159,12 @@ class PayloadPlanner {
     const std::string name = write.spec.annotations().name();
     if (write.existing != nullptr) {
       const Object* stored = by_name_.at(name);
+      if (services::IsReplaced(*stored)) {
+        Refuse(where, file.name,
+               absl::StrCat("has a value here that `swarmctl ", Kind::kWord,
+                            " update` has replaced; give it the new value, or mark it with "
+                            "`external: true` and this `name`"));
+      }
       Use(key, stored);
       if (NeedsLabels(where, *stored, write.spec)) {
         out->writes.push_back({where, stored, std::move(write.spec)});

@@ -42,6 +42,17 @@ const std::string& NameInStack(const pb::Annotations& annotations) {
   return is_version ? *shared : name;
 }
 
+bool IsNameOfVersion(std::string_view candidate, std::string_view name) {
+  if (!candidate.starts_with(name)) return false;
+  const std::string_view suffix = candidate.substr(name.size());
+  return suffix.empty() || (suffix.size() == 1 + (2 * kDigestBytes) && suffix.front() == '-' &&
+                            suffix.find_first_not_of("0123456789abcdef", 1) == suffix.npos);
+}
+
+bool IsReplaced(const pb::Annotations& annotations) {
+  return option::kVersionReplaced.In(annotations).value_or(false);
+}
+
 std::size_t RankForName(const pb::Annotations& annotations) {
   const std::string& stack = model::StackOf(annotations);
   const bool in_stack = !stack.empty() && annotations.name().starts_with(stack + "_");

@@ -127,6 +127,7 @@ bool IsUnchangedJob(const pb::ServiceSpec& wanted, pb::ServiceSpec stored) {
     option::Labels* labels = stored.mutable_annotations()->mutable_labels();
     option::kDefinedIn.Erase(labels);
     option::kProjectName.Erase(labels);
+    option::kVariables.Erase(labels);
     if (!job.Has(option::kMayStartUnhealthy)) option::kMayStartUnhealthy.Erase(labels);
   }
   return google::protobuf::util::MessageDifferencer::Equivalent(wanted, stored);

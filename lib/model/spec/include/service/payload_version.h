@@ -32,6 +32,17 @@ const std::string& NameInStack(const Object& object) {
   return NameInStack(object.spec().annotations());
 }
 
+// Whether `candidate` is `name` itself, or could be a result of NameOfVersion for it.
+bool IsNameOfVersion(std::string_view candidate, std::string_view name);
+
+// Whether `secret update` or `config update` has given its name a new value. No service may newly
+// use such a version.
+bool IsReplaced(const docker::swarmkit::v1::Annotations& annotations);
+template <class Object>
+bool IsReplaced(const Object& object) {
+  return IsReplaced(object.spec().annotations());
+}
+
 // Ranks objects that have the same NameInStack: only those with the highest rank are versions of
 // that name. A deployer can only create names that begin with its stack's name. So a longer stack
 // name outranks a shorter one, and a name that only an administrator can create outranks both.
