@@ -346,6 +346,36 @@ TEST_F(ServiceFlagsTest, UpdateChangesPartsOfLists) {
                   .err.starts_with("Error: the service does not publish port 81\n"));
 }
 
+TEST_F(ServiceFlagsTest, UpdateDropsNoItemThatItDoesNotName) {
+  Answer("GetService", Make<pb::GetServiceResponse>(R"(service { id: "id" spec {
+    annotations { labels { key: "l" value: "1" } }
+    task { placement { constraints: "node.role==worker" } container {
+      image: "i" env: "A=0" env: "DB=db" sysctls { key: "s" value: "1" }
+      labels { key: "c" value: "1" } ulimits { name: "nofile" soft: 1 hard: 1 } } } } })"));
+  const auto updated = [this](std::vector<std::string> flags) {
+    flags.insert(flags.begin(), {"service", "update", "id"});
+    const Outcome outcome = Run(flags);
+    EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+    return Request<pb::UpdateServiceRequest>("UpdateService").spec();
+  };
+  const pb::ServiceSpec spec = updated({"--env", "A=1", "--label", "m=2", "--container-label",
+                                        "d=2", "--sysctl", "t=2", "--ulimit", "nproc=5"});
+  const pb::ContainerSpec& container = spec.task().container();
+  EXPECT_EQ(std::vector(container.env().begin(), container.env().end()),
+            (std::vector<std::string>{"A=1", "DB=db"}));
+  EXPECT_EQ(spec.annotations().labels().size(), 2U);
+  EXPECT_EQ(container.labels().size(), 2U);
+  EXPECT_EQ(container.sysctls().size(), 2U);
+  EXPECT_EQ(container.ulimits_size(), 2);
+  EXPECT_EQ(updated({"--env", "A=1", "--replace-lists"}).task().container().env_size(), 1);
+  EXPECT_EQ(updated({"--env", ""}).task().container().env_size(), 0);
+
+  EXPECT_TRUE(Run({"service", "update", "id", "--constraint", "node.id==a"})
+                  .err.starts_with("Error: --constraint would remove node.role==worker\n"));
+  const pb::ServiceSpec moved = updated({"--constraint", "node.id==a", "--replace-lists"});
+  EXPECT_EQ(moved.task().placement().constraints_size(), 1);
+}
+
 TEST_F(ServiceFlagsTest, WordsMistakesAsKnown) {
   EXPECT_EQ(CreateError({"--label", "a"}), "Error: malformed label: a");
   EXPECT_EQ(CreateError({"--mode", "global", "--replicas", "2"}),

@@ -27,6 +27,10 @@ std::vector<FlagSpec> TextChangeFlags(const std::string& name, const std::string
   return ChangeFlags(name, what, FlagKind::kStrings, "");
 }
 
+bool ReplacesList(const Flags& flags, const std::string& name) {
+  return flags.Given(name) && (flags.Bool("replace-lists") || flags.Strings(name).empty());
+}
+
 ListChange ChangeOf(const Flags& flags, const std::string& name) {
   return {name, flags.Strings(name + "-rm"), flags.Strings(name + "-add")};
 }

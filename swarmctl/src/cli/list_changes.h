@@ -16,6 +16,9 @@ namespace swarm::ctl {
 std::vector<FlagSpec> PairChangeFlags(const std::string& name, const std::string& what);
 std::vector<FlagSpec> TextChangeFlags(const std::string& name, const std::string& what);
 
+// Whether the flag `name` is to replace its whole list: with --replace-lists, or if it is empty.
+bool ReplacesList(const Flags& flags, const std::string& name);
+
 struct ListChange {
   std::string what;  // the name of an item in flags and messages, such as "label"
   std::vector<std::string> remove;

@@ -316,7 +316,7 @@ Status ApplyFlagsToNode(Invocation& run, const std::string& text) {
   }
   if (run.flags.Given("label")) {
     auto* labels = spec.mutable_annotations()->mutable_labels();
-    labels->clear();
+    if (ReplacesList(run.flags, "label")) labels->clear();
     for (const std::string& label : run.flags.Strings("label")) {
       const auto equal = label.find('=');
       if (equal == std::string::npos) {
@@ -378,7 +378,7 @@ Command Change(std::string name, std::string summary, std::function<Status(Invoc
 Command NodeCommands() {
   const FlagSpec force{"force", 'f', FlagKind::kBool, "", "Remove the node even if it is not down"};
   const FlagSpec label{"label", 0, FlagKind::kPairs, "",
-                       "Node labels (key=value); they replace the current ones"};
+                       "Node labels (key=value); the others stay, and '' removes all"};
   constexpr auto kNames = Completes::kNodes;
   FlagSpec availability{"availability", 0, FlagKind::kString, "",
                         "Availability of the node (active|pause|drain)"};

@@ -2,12 +2,13 @@
 #pragma once
 
 #include "cli/flags.h"
+#include "cli/list_changes.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl {
 
 // `spec` is any message with a log_driver. Without --log-driver, the current driver is kept, and
-// --log-opt replaces that driver's options.
+// --log-opt adds to that driver's options.
 template <class Spec>
 Status SetLogDriver(const Flags& flags, Spec* spec) {
   if (flags.Given("log-driver")) {
@@ -21,7 +22,7 @@ Status SetLogDriver(const Flags& flags, Spec* spec) {
     return {Code::kInvalidArgument, "--log-opt needs a driver: name it with --log-driver"};
   }
   auto* options = spec->mutable_log_driver()->mutable_options();
-  options->clear();
+  if (ReplacesList(flags, "log-opt")) options->clear();
   for (const std::string& option : flags.Strings("log-opt")) {
     const auto equal = option.find('=');
     (*options)[option.substr(0, equal)] =

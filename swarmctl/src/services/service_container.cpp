@@ -26,8 +26,7 @@ void SetList(const Flags& flags, std::string_view name, Texts* out) {
 }
 
 Status SetPairs(const Flags& flags, const std::string& name, Pairs* out) {
-  if (!flags.Given(name)) return Status::Ok();
-  out->clear();
+  if (ReplacesList(flags, name)) out->clear();
   for (const std::string& text : flags.Strings(name)) {
     const auto equal = text.find('=');
     if (equal == std::string::npos) return Bad("--" + name + " must be key=value: " + text);
@@ -143,7 +142,9 @@ Status ApplyEnvironment(const Flags& flags, pb::ContainerSpec* container) {
       return Bad("--" + flag + " must be NAME=value: " + entry);
     }
   }
-  SetList(flags, "env", container->mutable_env());
+  if (ReplacesList(flags, "env")) container->clear_env();
+  SWARM_RETURN_IF_ERROR(
+      ChangeTexts({"env", {}, flags.Strings("env")}, container->mutable_env(), '='));
   return ChangeTexts(ChangeOf(flags, "env"), container->mutable_env(), '=');
 }
 
@@ -180,10 +181,12 @@ Status ApplyLimits(const Flags& flags, pb::ContainerSpec* container) {
     }
     container->set_isolation(isolation);
   }
-  if (!flags.Given("ulimit")) return Status::Ok();
-  container->clear_ulimits();
+  if (ReplacesList(flags, "ulimit")) container->clear_ulimits();
   for (const std::string& text : flags.Strings("ulimit")) {
-    SWARM_ASSIGN_OR_RETURN(*container->add_ulimits(), ParseUlimit(text));
+    SWARM_ASSIGN_OR_RETURN(const auto limit, ParseUlimit(text));
+    auto& all = *container->mutable_ulimits();
+    const auto same = std::ranges::find(all, limit.name(), &pb::ContainerSpec::Ulimit::name);
+    (same == all.end() ? *all.Add() : *same) = limit;
   }
   return Status::Ok();
 }

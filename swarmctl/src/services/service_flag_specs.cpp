@@ -218,9 +218,11 @@ Specs Files(ServiceVerb verb) {
   return out;
 }
 
-// What changes a part of a list that another flag replaces.
+// What changes a part of a list.
 Specs PartialChanges() {
-  Specs out = {{"publish-rm", 0, K::kStrings, "", "Remove a published port by its target port"}};
+  Specs out = {{"publish-rm", 0, K::kStrings, "", "Remove a published port by its target port"},
+               {"replace-lists", 0, K::kBool, "",
+                "Let --env, --label, --network and similar flags replace their whole lists"}};
   const auto add = [&out](Specs specs) {
     for (FlagSpec& spec : specs) out.push_back(std::move(spec));
   };

@@ -18,7 +18,7 @@ Status ApplyLabels(const Flags& flags, pb::ServiceSpec* spec) {
   const ListChange change = ChangeOf(flags, "label");
   if (!flags.Given("label") && !change.any()) return Status::Ok();
   auto* labels = spec->mutable_annotations()->mutable_labels();
-  if (flags.Given("label")) labels->clear();
+  if (ReplacesList(flags, "label")) labels->clear();
   for (const std::string& label : flags.Strings("label")) {
     const auto equal = label.find('=');
     if (equal == std::string::npos) return Bad("malformed label: " + label);
@@ -201,6 +201,7 @@ Status ApplyToContainer(const Flags& flags, Client& client, pb::TaskSpec* task) 
 
 Status ApplyServiceFlags(ServiceVerb verb, const Flags& flags, Client& client,
                          pb::ServiceSpec* spec) {
+  const pb::ServiceSpec before = *spec;
   pb::TaskSpec* task = spec->mutable_task();
   if (flags.Bool("force")) task->set_force_update(task->force_update() + 1);
   if (flags.Given("name")) spec->mutable_annotations()->set_name(flags.String("name"));
@@ -212,7 +213,8 @@ Status ApplyServiceFlags(ServiceVerb verb, const Flags& flags, Client& client,
   SWARM_RETURN_IF_ERROR(ApplyPublishing(flags, spec));
   SWARM_RETURN_IF_ERROR(ApplyPolicies(verb, flags, spec));
   SWARM_RETURN_IF_ERROR(ApplyPlacement(flags, task));
-  return SetLogDriver(flags, task);
+  SWARM_RETURN_IF_ERROR(SetLogDriver(flags, task));
+  return CheckNothingDropped(flags, before, *spec);
 }
 
 }  // namespace swarm::ctl

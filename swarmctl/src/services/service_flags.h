@@ -25,6 +25,9 @@ Status ApplyPolicies(ServiceVerb verb, const Flags& flags, pb::ServiceSpec* spec
 Status ApplyMounts(const Flags& flags, pb::ContainerSpec* spec);
 Status ApplyReferences(const Flags& flags, Client& client, pb::ContainerSpec* spec);
 Status ApplyPublished(const Flags& flags, pb::ServiceSpec* spec);
+// Fails if a flag such as --constraint has dropped an item of its list without --replace-lists.
+Status CheckNothingDropped(const Flags& flags, const pb::ServiceSpec& before,
+                           const pb::ServiceSpec& after);
 Result<pb::PortConfig> ParsePort(std::string_view text);
 // "64m", "1.5 GiB" and so on, in binary units.
 Result<std::int64_t> ParseMemory(std::string_view text);

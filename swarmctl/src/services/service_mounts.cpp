@@ -8,6 +8,7 @@
 #include "manager/payloads.h"
 #include "output/words.h"
 #include "services/service_flags.h"
+#include "storage/payload_versions.h"
 
 namespace swarm::ctl {
 namespace {
@@ -175,12 +176,15 @@ Status AddUses(const Flags& flags, Client& client, References* references) {
   for (const std::string& flag : {word, word + "-add"}) {
     SWARM_ASSIGN_OR_RETURN(const auto uses, ParseUses(flags.Strings(flag), word));
     for (const Use& use : uses) {
-      SWARM_ASSIGN_OR_RETURN(const auto object, Kind::Find(client, use.source, Purpose::kChange));
+      SWARM_ASSIGN_OR_RETURN(const auto object,
+                             FindCurrent<Kind>(client, use.source, Purpose::kChange));
       auto* reference = references->Add();
       Kind::Point(object, reference);
       *reference->mutable_file() = use.file;
       if (use.file.name().empty()) {
-        reference->mutable_file()->set_name(object.spec().annotations().name());
+        const bool is_plain = services::NameInStack(object) == use.source;
+        reference->mutable_file()->set_name(is_plain ? use.source
+                                                     : object.spec().annotations().name());
       }
     }
   }
@@ -200,6 +204,11 @@ Status RemoveUses(const Flags& flags, References* list) {
     std::set<std::string> ids;
     for (const auto& r : *list) {
       if (Kind::NameOf(r) == text || Kind::IdOf(r) == text) ids.insert(Kind::IdOf(r));
+    }
+    const bool by_plain_name = ids.empty();
+    for (const auto& r : *list) {
+      if (by_plain_name && services::IsNameOfVersion(Kind::NameOf(r), text))
+        ids.insert(Kind::IdOf(r));
     }
     const bool prefix = ids.empty() && MayBePrefix(text);
     for (const auto& r : *list) {
