@@ -10,7 +10,7 @@ swarm_add_plugin(controlapi
     src/past_changes.cpp src/secret_redaction.cpp src/watch_api.cpp src/watch_message.cpp src/watch_selector.cpp src/watcher.cpp
     src/request_limits.cpp src/deployments.cpp src/reviewed_write.cpp src/cluster_problems.cpp src/problem_service.cpp
     src/problem_listing.cpp src/service_advice.cpp src/service_problems.cpp src/node_problems.cpp
-    src/network_problems.cpp src/check_runner.cpp
+    src/network_problems.cpp src/check_runner.cpp src/replaced_versions.cpp
   LINK swarm_attachment swarm_network_report swarm_access_roles swarm_admission_servers swarm_conditions swarm_plugin_list PkgConfig::absl_strings swarm_cron swarm_mesh swarm_task_counts swarm_task_wire swarm_cfssl swarm_consensus swarm_constraint swarm_peers swarm_model swarm_service_data swarm_slots swarm_spec swarm_privileges swarm_registry swarm_rollout swarm_secret_driver swarm_base swarm_template swarm_validation swarm_pki)
 swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/external_ca_test.cpp

@@ -12,6 +12,7 @@
 #include "planned_writes.h"
 #include "privileges/grant.h"
 #include "registry/login.h"
+#include "replaced_versions.h"
 #include "reviewed_write.h"
 #include "service/removed_objects.h"
 #include "service/version.h"
@@ -151,6 +152,8 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
     DropLoginOfOtherRegistry(stored->spec(), service->mutable_spec());
     KeepProcess(stored->spec(), caller, service->mutable_spec());
   }
+  SWARM_ASSIGN_OR_RETURN(const auto followed,
+                         FollowReplacements(&stored->spec(), tx, service->mutable_spec()));
   const bool is_restart =
       service->spec().task().force_update() > stored->spec().task().force_update();
   if (model::Of(*service).IsJob() && (is_restart || !model::Of(*service).RunsOnlyOnSchedule()))
@@ -161,6 +164,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   const char* operation = request.rollback() == Request::PREVIOUS ? "rollback" : "update";
   SWARM_RETURN_IF_ERROR(review.Check(operation, service->spec(), &stored->spec(), tx));
   backend.gatekeepers().AddWarnings(stored->spec(), service->spec(), tx, review);
+  for (const std::string& warning : followed) review.Warn(warning);
   SWARM_RETURN_IF_ERROR(AttachToNetworks(service->spec(), stored.get(), tx));
   return Update(tx, std::move(service));
 }

@@ -11,6 +11,7 @@
 #include "model/service.h"
 #include "planned_writes.h"
 #include "registrar.h"
+#include "replaced_versions.h"
 #include "reviewed_write.h"
 #include "service/defaults.h"
 #include "service_checks.h"
@@ -54,6 +55,9 @@ Result<ServicePtr> CreateNew(const Backend& backend, const pb::ServiceSpec& spec
   SWARM_RETURN_IF_ERROR(review.Check("create", spec, nullptr, tx));
   backend.gatekeepers().AddWarnings({}, spec, tx, review);
   SWARM_RETURN_IF_ERROR(CheckReferencesExist(spec, tx));
+  SWARM_ASSIGN_OR_RETURN(const auto followed,
+                         FollowReplacements(nullptr, tx, service->mutable_spec()));
+  for (const std::string& warning : followed) review.Warn(warning);
   SWARM_RETURN_IF_ERROR(AttachToNetworks(spec, nullptr, tx));
   if (std::string former = backend.data().FormerId(spec, tx); !former.empty()) {
     service->set_id(std::move(former));

@@ -462,9 +462,9 @@ constexpr const char* kCreateAbout =
     "NAME=value strings, a comma separates only if another NAME= follows, so\n"
     "--env LIST=1,2,3 is one variable.";
 constexpr const char* kUpdateAbout =
-    "Changes only the settings that you give. --label, --env, --args and other lists replace the\n"
-    "current list; --label-add, --env-rm and so on change a part of it. Tasks are replaced one\n"
-    "at a time unless --update-parallelism is set.";
+    "Changes only the settings that you give. --env and --label keep the other names, and\n"
+    "--env-rm, --network-add and so on change single items. Tasks are replaced one at a time\n"
+    "unless --update-parallelism is set.";
 constexpr const char* kScaleAbout = "Give one or more services, each as SERVICE=REPLICAS.";
 
 Command ServiceCommands() {
