@@ -187,6 +187,44 @@ TEST_F(BuildsTest, AFolderBecomesAPageOnThreeNodesWithoutARegistry) {
   EXPECT_THAT(n1.GoodCtl({"image", "ls"}), Not(HasSubstr("build-")));
 }
 
+TEST_F(BuildsTest, PruneRemovesOnlyTheUnneededImagesThatTheNodeHasPutIntoItsEngine) {
+  cluster_.defaults() = ContainerNode("docker", Host::kOwn);
+  ASSERT_TRUE(cluster_.StartNode("n1"));
+  TestNode& n1 = cluster_["n1"];
+  WriteText(home_ / "registry.yaml",
+            "{version: 0.1, http: {addr: '127.0.0.1:5000'}, storage: {inmemory: {}}}");
+  const Process registry(
+      n1.OnItsHost() + Words{"docker-registry", "serve", home_ / "registry.yaml"},
+      home_ / "registry.log");
+  const Words ping = n1.OnItsHost() + Words{"curl", "--noproxy", "*", "http://127.0.0.1:5000/v2/"};
+  ASSERT_TRUE(Eventually([&] { return Execute(ping).code == 0; }, 60s));
+  const Words docker = {"docker", "-H", n1.engine().address()};
+  const auto name = [](const std::string& tag) { return "127.0.0.1:5000/app:" + tag; };
+  for (const std::string tag : {"users", "pulled", "loaded", "needed"}) {
+    WriteText(project_ / "root/page", tag);
+    Shell({}, "tar -C " + project_ / "root" + " -cf " + home_ / "root.tar" + " .");
+    Good(Execute(docker + Words{"import", home_ / "root.tar", name(tag)}));
+    if (tag == "loaded") {
+      Good(Execute(docker + Words{"save", "-o", home_ / "image.tar", name(tag)}));
+      n1.GoodCtl({"image", "load", home_ / "image.tar"});
+    } else {
+      Good(Execute(docker + Words{"push", name(tag)}));
+    }
+    if (tag != "users") Good(Execute(docker + Words{"rmi", name(tag)}));
+    n1.GoodCtl({"service", "create", "--wait", "--name", tag, "--stop-grace-period=0s", name(tag),
+                "/bin/sleep", "1000"});
+  }
+  n1.GoodCtl({"service", "scale", "--wait", "needed=0"});
+  n1.GoodCtl({"service", "rm", "--wait", "users", "pulled", "loaded"});
+  ASSERT_TRUE(Eventually([&] { return Good(Execute(docker + Words{"ps", "-aq"})).empty(); }, 60s));
+
+  EXPECT_THAT(n1.GoodCtl({"image", "prune", "-f"}), Not(HasSubstr("space: 0 B")));
+  const std::string tags = Good(Execute(docker + Words{"images", "--format={{.Tag}}"}));
+  EXPECT_THAT(tags,
+              testing::AllOf(HasSubstr("users"), HasSubstr("needed"), Not(HasSubstr("pulled")),
+                             Not(HasSubstr("loaded")), Not(HasSubstr("<none>"))));
+}
+
 TEST_F(BuildsTest, PushesToARegistryWithTheLoginOfAHelper) {
   WriteText(project_ / "compose.yaml", kPushed);
   cluster_.defaults() = ContainerNode("oci", Host::kOwn);
