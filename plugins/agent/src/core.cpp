@@ -18,6 +18,27 @@
 namespace swarm::agent {
 namespace {
 
+// Serves as StreamListener::Parts::read_processes. Few nodes ever need its loop.
+class ProcessReader {
+ public:
+  explicit ProcessReader(Runtime& runtime) : runtime_(&runtime) {}
+
+  void operator()(std::vector<int> pids, Function<void(task_io::ProcessTable)> done) {
+    if (!loop_) loop_.reset(runtime_->NewLoop("agent-processes", LoopKind::kBlocking).release());
+    loop_->Post(
+        [pids = std::move(pids), now = runtime_->clock().Now(), done = std::move(done)]() mutable {
+          done(task_io::ReadProcessTable(task_io::UsualProcessTitles(), std::move(pids), now));
+        });
+  }
+
+ private:
+  struct StopAndDelete {
+    void operator()(Loop* loop) const { std::unique_ptr<Loop>(loop)->Stop(); }
+  };
+  Runtime* runtime_;
+  std::unique_ptr<Loop, StopAndDelete> loop_;
+};
+
 std::string NamesOf(const std::vector<std::pair<std::string, Executor*>>& executors) {
   std::string out;
   for (const auto& [name, executor] : executors) out += (out.empty() ? "" : ",") + name;
@@ -108,7 +129,7 @@ void Core::Start(Function<void(Status)> done) {
   streams_ = std::make_shared<StreamListener>(StreamListener::Parts{
       parts_.loop, parts_.weak_loop, parts_.log, parts_.options, *p.managers,
       std::move(parts_.dial), [this](const std::string& id) { return worker_->FindController(id); },
-      std::bind_front(&Core::ServeVolumes, this)});
+      std::bind_front(&Core::ServeVolumes, this), ProcessReader(parts_.runtime)});
   usage_ = std::make_shared<UsageReporter>(UsageReporter::Parts{
       parts_.loop, parts_.weak_loop, parts_.runtime, parts_.log, parts_.own_machine,
       [this] { return worker_->UsageSourcesOfTasks(); }, parts_.monitor});
@@ -239,6 +260,7 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
                       description);
     }
     conditions::Set(conditions::Ability::kRunsOneOffJobs, description);
+    conditions::Set(conditions::Ability::kChangesGrace, description);
     if (!VolumeStoresOf(p.executors).empty())
       conditions::Set(conditions::Ability::kServesVolumes, description);
   }

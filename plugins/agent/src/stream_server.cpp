@@ -9,6 +9,7 @@
 #include "swarm/times.h"
 #include "swarmd/v1/task_streams.calls.h"
 #include "task_io/attachable.h"
+#include "task_io/processes.h"
 #include "task_io/user_files.h"
 
 namespace swarm::agent {
@@ -94,6 +95,15 @@ Status StreamServer::Open(const task_link::Request& first) {
     exec->Exec(OptionsOf(first.exec()), std::move(opened));
     return Status::Ok();
   }
+  if (first.has_signal()) {
+    SWARM_ASSIGN_OR_RETURN(auto* task,
+                           InterfaceOf<task_io::TaskProcesses>(controller, id, "signal it"));
+    task->Signal(static_cast<int>(first.signal().number()),
+                 Bind(parts_.weak_loop, weak_from_this(),
+                      [this](const Status& sent) { OnSignalled(sent); }));
+    return Status::Ok();
+  }
+  if (first.has_list_processes()) return ListProcesses(controller, id);
   if (first.has_forward()) {
     SWARM_ASSIGN_OR_RETURN(auto* ports,
                            InterfaceOf<TaskPorts>(controller, id, "connect to its ports"));
@@ -180,6 +190,54 @@ void StreamServer::SendVolumes(std::vector<NodeVolume> all, std::size_t next) {
               Bind(weak_from_this(), [this, all = std::move(all), next]() mutable {
                 if (next == all.size()) return Finish(Status::Ok());
                 SendVolumes(std::move(all), next);
+              }));
+}
+
+void StreamServer::OnSignalled(const Status& outcome) {
+  if (!outcome.ok()) return Finish(outcome);
+  task_link::Frame frame;
+  frame.mutable_response()->set_started(true);
+  link_->Send(std::move(frame), nullptr);
+  Finish(Status::Ok());
+}
+
+Status StreamServer::ListProcesses(Controller* controller, const std::string& task_id) {
+  const auto send = [this](Result<task_io::ProcessTable> table) {
+    if (!table.ok()) return Finish(table.status());
+    SendProcesses(*std::move(table), 0);
+  };
+  if (auto* source = dynamic_cast<task_io::ProcessTableSource*>(controller)) {
+    source->DescribeProcesses(Bind(parts_.weak_loop, weak_from_this(), send));
+    return Status::Ok();
+  }
+  if (!parts_.read_processes) return {Code::kPermissionDenied, "only a manager may ask for this"};
+  SWARM_ASSIGN_OR_RETURN(
+      auto* task, InterfaceOf<task_io::TaskProcesses>(controller, task_id, "list its processes"));
+  task->ListProcesses(
+      Bind(parts_.weak_loop, weak_from_this(), [this, send](Result<std::vector<int>> pids) {
+        if (!pids.ok()) return Finish(pids.status());
+        parts_.read_processes(*std::move(pids), Bind(parts_.weak_loop, weak_from_this(), send));
+      }));
+  return Status::Ok();
+}
+
+void StreamServer::SendProcesses(task_io::ProcessTable all, std::size_t next) {
+  constexpr std::size_t kLongestColumn = 4096;
+  task_link::Frame frame;
+  task_link::Response& part = *frame.mutable_response();
+  part.set_started(next == 0);
+  for (std::size_t bytes = 0; next < all.size() && bytes < task_link::kMaxMessageBytes / 4;
+       ++next) {
+    auto& process = *part.add_processes();
+    // A command line may be any bytes, but a message needs UTF-8.
+    for (const std::string& column : all[next])
+      process.add_columns(base::StatusText(column, kLongestColumn));
+    bytes += process.ByteSizeLong();
+  }
+  link_->Send(std::move(frame),
+              Bind(weak_from_this(), [this, all = std::move(all), next]() mutable {
+                if (next == all.size()) return Finish(Status::Ok());
+                SendProcesses(std::move(all), next);
               }));
 }
 

@@ -8,9 +8,11 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "swarm/executor.h"
 #include "swarm/task_access.h"
+#include "task_io/process_table.h"
 #include "task_link/link.h"
 #include "volume_calls.h"
 
@@ -28,6 +30,9 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
     Function<void()> ended;  // tells the owner to release this server
     // Lets the task's command outlive its client, within the task's limit. May be null.
     Function<Status(const std::string& task_id)> detach = nullptr;
+    // Reads the table of these processes on a loop that may block. May be null.
+    Function<void(std::vector<int>, Function<void(task_io::ProcessTable)>)> read_processes =
+        nullptr;
   };
   explicit StreamServer(Parts parts) : parts_(std::move(parts)) {}
 
@@ -43,6 +48,9 @@ class StreamServer : public std::enable_shared_from_this<StreamServer> {
   void EndIfUnused();
   void OnVolumeAnswer(Result<VolumeAnswer> answer);
   void SendVolumes(std::vector<NodeVolume> all, std::size_t next);
+  void OnSignalled(const Status& outcome);
+  Status ListProcesses(Controller* controller, const std::string& task_id);
+  void SendProcesses(task_io::ProcessTable all, std::size_t next);
   void OnPathInfo(const Result<PathInfo>& info);
   void OnOpened(Result<std::unique_ptr<TaskStream>> opened);
   void ReadInput();

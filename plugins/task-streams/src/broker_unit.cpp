@@ -43,6 +43,8 @@ Status BrokerUnit::Serve() {
   const std::pair<const char*, OpenFn> methods[] = {
       {swarmd::v1::TaskStreams::kExec.path, client(Request::kExec)},
       {swarmd::v1::TaskStreams::kStatPath.path, client(Request::kStatPath)},
+      {swarmd::v1::TaskStreams::kSignal.path, client(Request::kSignal)},
+      {swarmd::v1::TaskStreams::kListProcesses.path, client(Request::kListProcesses)},
       {swarmd::v1::TaskStreams::kCopyIn.path, client(Request::kCopyIn)},
       {swarmd::v1::TaskStreams::kCopyOut.path, client(Request::kCopyOut)},
       {swarmd::v1::TaskStreams::kForward.path, client(Request::kForward)},

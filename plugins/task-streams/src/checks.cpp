@@ -22,6 +22,8 @@ std::string DockerAdvice(const Task& task, const Request& first) {
       ShellWord(has_id ? task.status.container->container_id.substr(0, kShortId) : TaskName(task));
   const std::string shell = "docker exec -it " + container + " sh";
   if (first.has_forward()) return "publish the port, or run this on that node: " + shell;
+  if (first.has_signal()) return "use `docker kill` on that node, with the container " + container;
+  if (first.has_list_processes()) return "run this on that node: docker top " + container;
   if (!first.has_exec()) return "use `docker cp` on that node, with the container " + container;
   const Request::Exec& exec = first.exec();
   std::string command = "docker exec ";

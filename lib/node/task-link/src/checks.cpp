@@ -80,6 +80,11 @@ Status CheckFirstRequest(const Request& request, Request::StartCase kind) {
   }
   if (request.has_volume()) return CheckVolumeRequest(request.volume());
   if (request.has_exec()) return CheckExec(request.exec());
+  if (request.has_signal()) {
+    const std::uint32_t number = request.signal().number();
+    return number == 0 || number > 64 ? Invalid("the signal must be from 1 to 64") : Status::Ok();
+  }
+  if (request.has_list_processes()) return Status::Ok();
   if (request.has_stat_path()) return CheckPath(request.stat_path());
   if (request.has_copy_in()) return CheckPath(request.copy_in());
   if (request.has_copy_out()) return CheckPath(request.copy_out());
