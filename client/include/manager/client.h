@@ -163,7 +163,7 @@ class Client {
   std::optional<Duration> TimeLeft() const;
   // Gives the whole timeout anew, for undoing what has used it up.
   void RestartTimeout();
-  void SetTimeout(Duration timeout);
+  void SetTimeout(std::optional<Duration> timeout);
   void ExtendTimeout(Duration more);
   std::optional<Duration> timeout() const { return options_.timeout; }
 

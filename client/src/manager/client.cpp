@@ -59,7 +59,7 @@ std::optional<Duration> Client::TimeLeft() const {
 
 void Client::RestartTimeout() { deadline_ = Deadline(options_); }
 
-void Client::SetTimeout(Duration timeout) {
+void Client::SetTimeout(std::optional<Duration> timeout) {
   options_.timeout = timeout;
   RestartTimeout();
 }

@@ -109,6 +109,11 @@ std::string RegistriesWithDockerHub() {
 }
 
 Status RunBuilder(Invocation& run, const Program& command) {
+  if (run.flags.Bool("quiet-build") || run.flags.String("progress") == "quiet") {
+    const ProgramOutput output = CaptureProgram(run, command);
+    if (!output.status.ok()) (void)base::WriteAll(STDERR_FILENO, output.out + output.err);
+    return output.status;
+  }
   SWARM_ASSIGN_OR_RETURN(base::ChildProcess child,
                          StartProgram(run, command, STDERR_FILENO, STDERR_FILENO));
   return FinishProgram(run, command, child);

@@ -10,6 +10,7 @@
 #include "registry/pinning.h"
 #include "registry/reference.h"
 #include "rollout/rollback.h"
+#include "swarm/times.h"
 
 namespace swarm::ctl {
 namespace {
@@ -40,8 +41,10 @@ void AddDigestsOfLastRelease(Client& client, const std::string& stack,
 
 ClusterTags ClusterTags::Read(Invocation& run, const convert::Stack& stack) {
   std::set<std::string> names;
-  for (const auto& [key, service] : stack.services)
-    names.insert(service.spec.task().container().image());
+  for (const auto* services : {&stack.services, &stack.image_lenders}) {
+    for (const auto& [key, service] : *services)
+      names.insert(service.spec.task().container().image());
+  }
   swarmd::v1::ListImagesRequest request;
   request.set_stack(stack.name);
   request.mutable_names()->Assign(names.begin(), names.end());
@@ -73,13 +76,17 @@ bool ClusterTags::IsOnlyInEngine(const std::string& tag) const {
                              [](const auto& one) { return one.second->digests().empty(); });
 }
 
-bool ClusterTags::MayHave(const std::string& tag) const {
-  const swarmd::v1::StackImageFacts& facts = listed_.of_stack();
+bool ClusterTags::Has(const std::string& tag) const {
   const auto has_tag = [&tag](const swarmd::v1::Image& image) {
     return TaggedName(image.name()) == tag;
   };
+  return !InEngines(tag).empty() || std::ranges::any_of(listed_.images(), has_tag);
+}
+
+bool ClusterTags::MayHave(const std::string& tag) const {
+  const swarmd::v1::StackImageFacts& facts = listed_.of_stack();
   return facts.stack().empty() || !facts.unanswered().empty() || listed_.has_nodes_without_pins() ||
-         !InEngines(tag).empty() || std::ranges::any_of(listed_.images(), has_tag);
+         Has(tag);
 }
 
 bool ClusterTags::HasDigest(const pb::ServiceSpec& service) const {
@@ -124,6 +131,30 @@ bool ClusterTags::WasReplaced(const pb::ServiceSpec& service) const {
     const auto& [node, now] = one;
     return before.contains(node) && before.at(node) != now->id() && !Runs(service, now->id());
   });
+}
+
+std::optional<services::ImageOrigin> ClusterTags::OriginOfNewerPull(const pb::ServiceSpec& service,
+                                                                    WallTime pulled_at) const {
+  const std::string tag = TagOfService(service);
+  if (!RunsPulledImage(service)) return std::nullopt;
+  const swarmd::v1::Image* newest = nullptr;
+  std::set<std::string> digests;
+  std::optional<WallTime> own_at;
+  for (const swarmd::v1::Image& image : listed_.images()) {
+    if (Runs(service, image.digest()))
+      own_at = std::max(own_at.value_or(WallTime()), ToWallTime(image.named_at()));
+    if (!DigestIn(image.name()).empty() || TaggedName(image.name()) != tag) continue;
+    digests.insert(image.digest());
+    if (newest == nullptr || ToWallTime(image.named_at()) > ToWallTime(newest->named_at()))
+      newest = &image;
+  }
+  // A node that has fetched the service's image by its digest may still have an older tag.
+  if (newest == nullptr || ToWallTime(newest->named_at()) <= own_at.value_or(pulled_at))
+    return std::nullopt;
+  // An engine pulls by itself, so the images of the nodes' own stores may be older than its image.
+  if (!FactsOf(service).pin().tagged_ids().empty() && !InEngines(tag).empty()) return std::nullopt;
+  // A node that still has an earlier image under the tag must not run that one.
+  return digests.size() == 1 ? services::ImageOrigin::kNode : services::ImageOrigin::kRegistry;
 }
 
 bool ClusterTags::HasData(const pb::ServiceSpec& service) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "cli/command.h"
@@ -27,6 +28,8 @@ class ClusterTags {
   std::string LoadedDigest(const std::string& tag) const;
   // Whether an engine has the tag for an image that was built or loaded there.
   bool IsOnlyInEngine(const std::string& tag) const;
+  // Whether a node is known to have the tag.
+  bool Has(const std::string& tag) const;
   // Returns false if it is certain that no node has the tag.
   bool MayHave(const std::string& tag) const;
 
@@ -37,6 +40,10 @@ class ClusterTags {
   bool RunsPulledImage(const pb::ServiceSpec& service) const;
   // Whether a user has loaded, built or pulled another image under the service's tag.
   bool WasReplaced(const pb::ServiceSpec& service) const;
+  // If a node has pulled another image under the service's tag since, returns from where the
+  // service's nodes get it. `pulled_at` is when the service last took the tag's image.
+  std::optional<services::ImageOrigin> OriginOfNewerPull(const pb::ServiceSpec& service,
+                                                         WallTime pulled_at) const;
   // Whether the service has data, be it only in a VOLUME of its image.
   bool HasData(const pb::ServiceSpec& service) const;
 

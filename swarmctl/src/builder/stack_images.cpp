@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "builder/build_platforms.h"
 #include "builder/builder.h"
 #include "builder/old_builds.h"
+#include "cli/interrupt_note.h"
 #include "image/calls.h"
 #include "model/service.h"
 #include "output/words.h"
@@ -58,8 +60,9 @@ struct ServiceImage {
   const convert::Build* build = nullptr;
   std::string name = {};  // as TaggedName returns it; empty if the file has a digest
   convert::StackService* wanted = nullptr;
-  PullPolicy pull = {};     // the file's, unless --pull overrides it
-  WallTime pulled_at = {};  // when the stored service last took the image of its tag
+  PullPolicy pull = {};      // the file's, unless --pull overrides it
+  WallTime pulled_at = {};   // when the stored service last took the image of its tag
+  WallTime updated_at = {};  // of the stored service
   bool has_platform = false;
   ImageSource source = ImageSource::kName;
   std::optional<ImageQuery> query = {};
@@ -92,7 +95,10 @@ FlagSpec PullFlag() {
 }
 
 Status CheckImageFlags(Invocation& run) {
-  for (const FlagSpec& flag : {ResolveImageFlag(), BuilderFlag(), PullFlag()}) {
+  FlagSpec pull = PullFlag();
+  // Compose also has these values.
+  pull.choices.insert(pull.choices.end(), {"policy", "build"});
+  for (const FlagSpec& flag : {ResolveImageFlag(), BuilderFlag(), pull}) {
     const std::string value = run.flags.String(flag.name);
     if (!run.flags.Given(flag.name) || std::ranges::count(flag.choices, value) > 0) continue;
     return run.Misused("--" + flag.name + " is " + gotext::Quote(value) + ", but must be one of " +
@@ -112,7 +118,8 @@ bool PrefersPull(const PullPolicy& policy) {
 
 // `pull_policy: build` stays, because such an image is in no registry.
 PullPolicy WithPullFlag(const std::string& flag, const PullPolicy& policy) {
-  if (flag.empty() || policy.kind == PullPolicy::kBuild) return policy;
+  if (flag.empty() || flag == "policy" || policy.kind == PullPolicy::kBuild) return policy;
+  if (flag == "build") return {PullPolicy::kBuild};
   if (flag == "always") return {PullPolicy::kAlways};
   return {flag == "never" ? PullPolicy::kNever : PullPolicy::kMissing};
 }
@@ -127,6 +134,15 @@ void ReplaceImage(ServiceImage& service, const std::string& image,
     service.spec->mutable_task()->mutable_placement()->clear_platforms();
   }
   SetImage(image, platforms, service.spec);
+}
+
+std::vector<ImagePlatform> PlatformsOfLoaded(const swarmd::v1::Image& image) {
+  std::vector<ImagePlatform> out;
+  for (const std::string& platform : image.platforms()) {
+    out.push_back({platform.substr(0, platform.find('/')), ArchitectureIn(platform)});
+    if (out.back().architecture == "386") out.push_back({"linux", "i686"});
+  }
+  return out;
 }
 
 void KeepStoredImage(ServiceImage& service) {
@@ -164,6 +180,7 @@ class StackImages::Impl {
        ClusterTags tags)
       : run_(run),
         stack_name_(stack->name),
+        as_compose_(stack->as_compose),
         tags_(std::move(tags)),
         logins_(run),
         earlier_builds_(BuildsOf(stored)) {
@@ -171,13 +188,19 @@ class StackImages::Impl {
     for (const pb::Service& service : stored.services()) {
       by_name[service.spec().annotations().name()] = &service;
     }
-    services_.reserve(stack->services.size());
-    for (auto& [key, wanted] : stack->services) {
+    const auto lists = {&stack->image_lenders, &stack->services};
+    services_.reserve(stack->image_lenders.size() + stack->services.size());
+    for (auto& [key, wanted] : lists | std::views::transform([](auto* list) -> auto& {
+                                 return *list;
+                               }) | std::views::join) {
       ServiceImage& service = services_.emplace_back(ServiceImage{key, &wanted.spec});
       service.wanted = &wanted;
       service.pull = WithPullFlag(run.flags.String("pull"), wanted.pull);
+      if (as_compose_ && service.pull.kind == PullPolicy::kUnset)
+        service.pull = {PullPolicy::kMissing};
       if (const pb::Service* old = by_name[wanted.spec.annotations().name()]) {
         service.stored = &old->spec();
+        service.updated_at = ToWallTime(old->meta().updated_at());
         const auto renewal = services::RenewalOf(model::Of(*old));
         service.pulled_at = renewal ? renewal->at : ToWallTime(old->meta().created_at());
       }
@@ -242,6 +265,8 @@ class StackImages::Impl {
   }
 
   Status Build() {
+    if (platforms_.empty()) return Status::Ok();
+    const InterruptNote note(run_, "the build is unfinished, and no service was changed");
     // Build one platform at a time, because a build finds other services' images by name. This
     // machine's platform comes last, so that its images keep those names in the builder.
     std::vector<std::string> order(platforms_.begin(), platforms_.end());
@@ -259,12 +284,25 @@ class StackImages::Impl {
     return Status::Ok();
   }
 
-  void RemoveOldBuilds() const {
-    const Status removed = RemoveUnusedBuilds(run_, earlier_builds_);
-    if (!removed.ok()) run_.Warn("an old build was not removed: " + OneLine(removed.message()));
+  void RemoveOldBuilds() const { RemoveBuilds(earlier_builds_); }
+
+  void RemoveUndeployedBuilds() const {
+    std::set<std::string> superseded;
+    for (const ServiceImage& service : services_) {
+      const swarmd::v1::Image* last = NewestBuildOf(service);
+      if (service.source == ImageSource::kBuild && !service.pushed && last != nullptr)
+        superseded.insert(last->digest());
+    }
+    for (const ServiceImage& service : services_) superseded.erase(DigestIn(service.image()));
+    RemoveBuilds(superseded);
   }
 
  private:
+  void RemoveBuilds(const std::set<std::string>& digests) const {
+    const Status removed = RemoveUnusedBuilds(run_, digests);
+    if (!removed.ok()) run_.Warn("an old build was not removed: " + OneLine(removed.message()));
+  }
+
   static Status WithServiceContext(const ServiceImage& service, const Status& status) {
     if (status.ok()) return status;
     return status.WithContext(service.build->place + ": " + service.subject());
@@ -296,6 +334,12 @@ class StackImages::Impl {
     return out;
   }
 
+  const swarmd::v1::Image* NewestBuildOf(const ServiceImage& service) const {
+    return FindLoaded([&service](const swarmd::v1::Image& loaded) {
+      return !service.name.empty() && IsBuildOf(loaded.name(), service.name);
+    });
+  }
+
   // --- planning ---
 
   // Chooses the image's source, as far as that is possible without asking a registry.
@@ -308,6 +352,9 @@ class StackImages::Impl {
       run_.Warn(service.subject() + ": it is not built, because its image is not a name and a tag");
       return Status::Ok();
     }
+    const bool wants_new = IsBuildAskedFor() || service.pull.kind == PullPolicy::kBuild ||
+                           (!service.build->image.empty() && PrefersPull(service.pull));
+    if (as_compose_ && !wants_new && UseExistingImage(service)) return Status::Ok();
     if (run_.flags.Bool("no-build")) return UseEarlierBuild(service);
     // As `docker compose up` does not build, the move from Compose keeps the build that ran.
     if (service.wanted->has_compose_image && !IsBuildAskedFor() &&
@@ -322,6 +369,34 @@ class StackImages::Impl {
     return Status::Ok();
   }
 
+  // Like Compose, takes whatever was last built or loaded under the name. Returns false if the
+  // image is missing.
+  bool UseExistingImage(ServiceImage& service) const {
+    const swarmd::v1::Image* newest = FindLoaded([&service](const swarmd::v1::Image& loaded) {
+      return IsBuildOf(loaded.name(), service.name) || TaggedName(loaded.name()) == service.name;
+    });
+    if (newest == nullptr && !service.runs_build())
+      return service.has_same_name() || service.wanted->has_compose_image ||
+             tags_.Has(service.name);
+    if (newest != nullptr && !IsBuildOf(newest->name(), service.name)) return true;
+    const std::string running =
+        service.runs_build() ? DigestIn(service.stored->task().container().image()) : "";
+    // A build that is not loaded was pushed, and is older only if another was loaded since.
+    const bool runs_later_push = newest != nullptr && service.runs_build() &&
+                                 ToWallTime(newest->named_at()) < service.updated_at &&
+                                 FindLoaded([&running](const auto& loaded) {
+                                   return loaded.digest() == running;
+                                 }) == nullptr;
+    if (newest == nullptr || newest->digest() == running || runs_later_push) {
+      KeepStoredImage(service);
+    } else {
+      ReplaceImage(service, TaggedName(newest->name()) + "@" + newest->digest(),
+                   PlatformsOfLoaded(*newest));
+    }
+    service.source = ImageSource::kEarlierBuild;
+    return true;
+  }
+
   void Note(const std::string& text) { run_.err += "Note: " + Escaped(text) + "\n"; }
 
   // Checks that the build can run, and that the nodes can get its image.
@@ -331,7 +406,7 @@ class StackImages::Impl {
     if (!service.pushed) SWARM_RETURN_IF_ERROR(CheckCanLoad(service));
     convert::Build build = *service.build;
     build.no_cache |= run_.flags.Bool("no-cache");
-    build.pull |= run_.flags.String("pull") == "always";
+    build.pull |= !as_compose_ && run_.flags.String("pull") == "always";
     SWARM_ASSIGN_OR_RETURN(service.prepared,
                            PrepareBuild(run_, **builder_, build, service.subject()));
     return Status::Ok();
@@ -376,9 +451,7 @@ class StackImages::Impl {
     if (service.has_same_name() || (has_image && PrefersPull(service.pull))) return Status::Ok();
     if (service.runs_build()) {
       KeepStoredImage(service);
-    } else if (const auto* image = FindLoaded([&service](const swarmd::v1::Image& loaded) {
-                 return IsBuildOf(loaded.name(), service.name);
-               })) {
+    } else if (const auto* image = NewestBuildOf(service)) {
       ReplaceImage(service, TaggedName(image->name()) + "@" + image->digest(), {});
     } else if (has_image || IsLocal(service.name) || service.wanted->has_compose_image) {
       return Status::Ok();
@@ -602,6 +675,7 @@ class StackImages::Impl {
     }
     const bool is_loaded = !tags_.LoadedDigest(service.name).empty();
     if (is_same) {
+      if (as_compose_) renewal = tags_.OriginOfNewerPull(*service.stored, service.pulled_at);
       if (tags_.WasReplaced(*service.stored)) renewal = ImageOrigin::kNode;
       if (!service.query || !answers_.at(*service.query).ok()) return Status::Ok();
       const std::string& newest = answers_.at(*service.query)->digest;
@@ -769,8 +843,11 @@ class StackImages::Impl {
                            const std::vector<std::string>& ids) {
     const std::string name = BuildName(service.name, id);
     const std::string build_id = BuildIdIn(name);
-    std::string& digest = digests_[id];
-    if (digest.empty()) {
+    // `compose up` takes the build that was last loaded under the name, so this must be that build.
+    const swarmd::v1::Image* last = NewestBuildOf(service);
+    const bool needs_name = last != nullptr ? BuildIdIn(last->name()) != build_id : as_compose_;
+    std::string& digest = digests_[needs_name ? name : id];
+    if (digest.empty() && !needs_name) {
       const auto* known = FindLoaded([&](const swarmd::v1::Image& image) {
         return !image.nodes().empty() && BuildIdIn(image.name()) == build_id &&
                std::max(image.platforms_size(), 1) >= std::ssize(ids);
@@ -799,6 +876,7 @@ class StackImages::Impl {
 
   Invocation& run_;
   const std::string stack_name_;
+  const bool as_compose_;
   const ClusterTags tags_;
   Logins logins_;
   const std::set<std::string> earlier_builds_;
@@ -845,5 +923,7 @@ PlannedBuilds StackImages::Builds() const { return impl_->Builds(); }
 Status StackImages::Build() { return impl_->Build(); }
 
 void StackImages::RemoveOldBuilds() const { impl_->RemoveOldBuilds(); }
+
+void StackImages::RemoveUndeployedBuilds() const { impl_->RemoveUndeployedBuilds(); }
 
 }  // namespace swarm::ctl

@@ -49,6 +49,8 @@ class StackImages {
   // Removes the loaded builds that the stored services used, and earlier builds, unless a rollback
   // needs them. Call it after the deployment.
   void RemoveOldBuilds() const;
+  // Removes the loaded builds that Build has superseded, unless a service or a rollback needs them.
+  void RemoveUndeployedBuilds() const;
 
  private:
   class Impl;

@@ -115,6 +115,12 @@ struct Bind {
   bool creates = false;  // whether a missing folder may be created
 };
 
+// When a deployment gives an existing service new containers.
+enum class Recreation : unsigned char { kIfChanged, kAlways, kWithNewVolumes, kNever };
+
+// Which services a deployment removes, of those that no profile of the files has.
+enum class Removal : unsigned char { kDeleted, kNone, kAll };
+
 struct StackService {
   std::string place;
   // The place in the files of each of the service's keys, such as "logging" or "deploy.placement".
@@ -131,6 +137,7 @@ struct StackService {
   // Set if the deployment gives the service the newest image of its tag, while the name stays a
   // tag.
   std::optional<services::ImageOrigin> renewal;
+  Recreation recreation = Recreation::kIfChanged;
   // Whether its node has the image of a Compose container that the service replaces.
   bool has_compose_image = false;
   // Whether the files give these orders. A specification cannot tell stop-first from no order.
@@ -164,6 +171,16 @@ struct Stack {
   // and the service has no other network. Otherwise empty.
   std::string alone_on_default;
   std::vector<std::string> warnings;  // including the project's warnings
+
+  // The command sets the remaining fields.
+  std::string marks;               // see stacks/project_marks.h
+  std::set<std::string> left_out;  // the names of the services outside of the deployment's scope
+  // Those of these services whose images the others need.
+  std::vector<std::pair<std::string, StackService>> image_lenders;
+  Removal removal = Removal::kDeleted;
+  bool starts = true;
+  // Builds, pulls and reruns happen as under `docker compose up`.
+  bool as_compose = false;
 };
 
 std::string ServiceName(const std::string& stack, const std::string& key);
@@ -172,6 +189,8 @@ std::set<std::string> ServiceNames(const compose::Project& project);
 // The name of the project's volume with this key, or "" if it has none.
 std::string VolumeName(const compose::Project& project, const std::string& key);
 std::set<std::string> ExternalVolumeNames(const compose::Project& project);
+// The volumes that are not external, and that a service of the active profiles mounts.
+std::set<std::string> UsedVolumeNames(const compose::Project& project);
 
 // The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
 Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources);

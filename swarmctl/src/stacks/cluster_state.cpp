@@ -96,6 +96,8 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
     if (spec.has_replicated() && model::Of(spec).restart().may_complete &&
         verdict.counts.completed > 0)
       state->completed.insert(id);
+    if (model::Of(spec).IsJob() && verdict.state == task_counts::State::kComplete)
+      state->completed_jobs.insert(id);
   }
   return Status::Ok();
 }
@@ -121,7 +123,7 @@ bool HasUnencryptedIngress(Client& client, const convert::Stack& stack, const Cl
 }  // namespace
 
 Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack) {
-  const bool deploys = !stack.services.empty();
+  const bool deploys = !stack.services.empty() || !stack.left_out.empty();
   ClusterState out;
   SWARM_ASSIGN_OR_RETURN(out.services, AllServices(client));
   SWARM_ASSIGN_OR_RETURN(out.networks,

@@ -32,6 +32,7 @@ struct ClusterState {
   std::set<std::string> given_up;
   // The IDs of the stack's replicated services that have a completed slot.
   std::set<std::string> completed;
+  std::set<std::string> completed_jobs;  // IDs
   // The IDs of the stack's services whose tags now refer to other images than in the last release.
   std::set<std::string> moved_tags;
   // The digests that the last release recorded, by service ID.

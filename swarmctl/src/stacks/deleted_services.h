@@ -10,8 +10,9 @@ namespace swarm::ctl {
 // Gives each service option::kDefinedIn.
 void LabelDefiningFiles(convert::Stack* stack);
 
-// Turns each orphan into a bystander, unless it was deleted from the file that deployed it. Adds an
-// error if the files seem to be those of another project.
+// Turns each orphan into a bystander, unless it was deleted from the file that deployed it, in the
+// same project, or Stack::removal says otherwise. Adds an error if the files seem to be those of
+// another project.
 void KeepServicesOfOtherFiles(const convert::Stack& stack, rollout::ServicePlan* plan);
 
 // Updates the otherwise unchanged services that have left a file which is still in use. That file's

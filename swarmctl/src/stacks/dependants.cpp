@@ -16,6 +16,13 @@ bool GetsNewContainers(const rollout::ServiceStep& step) {
          (step.action == kUpdate && step.replaces_tasks);
 }
 
+bool MayRestart(const rollout::ServiceStep& step) {
+  using enum rollout::Action;
+  // A restart would be an extra run of a scheduled job.
+  return (step.action == kNone || step.action == kUpdate || step.action == kRerun) &&
+         !model::Of(step.spec).IsScheduledJob();
+}
+
 bool RestartsWith(const pb::Service& dependant, const pb::Service& dependency) {
   const model::Service own = model::Of(dependant);
   return dependant.id() != dependency.id() && own.stack() == model::Of(dependency).stack() &&
@@ -33,10 +40,7 @@ bool RestartsWithAny(const pb::Service& dependant, const std::vector<pb::Service
 void RestartWithDependencies(const convert::StackService& service,
                              const std::map<std::string, std::size_t>& steps,
                              const rollout::ServicePlan& plan, rollout::ServiceStep* step) {
-  const bool exists =
-      step->action == rollout::Action::kNone || step->action == rollout::Action::kUpdate;
-  // A restart would be an extra run of a scheduled job.
-  if (!exists || model::Of(step->spec).IsScheduledJob()) return;
+  if (!MayRestart(*step)) return;
   std::vector<std::string> renewed;
   for (const auto& [key, need] : service.needs) {
     const std::size_t index = steps.at(key);
@@ -44,14 +48,18 @@ void RestartWithDependencies(const convert::StackService& service,
     renewed.push_back(key);
     std::ranges::find(step->needs, index, &rollout::ServiceStep::Need::step)->waits = true;
   }
-  if (renewed.empty() || GetsNewContainers(*step)) return;
+  if (!renewed.empty()) GiveNewTasks("it restarts with " + base::Join(renewed, ", "), step);
+}
+
+void GiveNewTasks(const std::string& why, rollout::ServiceStep* step) {
+  if (!MayRestart(*step) || GetsNewContainers(*step)) return;
   const pb::ServiceSpec& stored = step->stored->spec();
   step->spec.mutable_task()->set_force_update(stored.task().force_update() + 1);
   step->action = rollout::Action::kUpdate;
   step->replaces_tasks = true;
   step->changes.push_back({"task.force_update", std::to_string(stored.task().force_update()),
                            std::to_string(step->spec.task().force_update())});
-  step->description.push_back("it restarts with " + base::Join(renewed, ", "));
+  step->description.push_back(why);
 }
 
 std::vector<std::vector<pb::Service>> GroupsToRestart(std::vector<pb::Service> named,

@@ -18,6 +18,9 @@ void RestartWithDependencies(const convert::StackService& service,
                              const std::map<std::string, std::size_t>& steps,
                              const rollout::ServicePlan& plan, rollout::ServiceStep* step);
 
+// Makes `step` replace its service's tasks, unless it does so already. `why` describes the change.
+void GiveNewTasks(const std::string& why, rollout::ServiceStep* step);
+
 // Returns `named` and all services that restart with them, in groups. A service comes in a later
 // group than its dependencies. `others` are the services of their stacks.
 std::vector<std::vector<pb::Service>> GroupsToRestart(std::vector<pb::Service> named,

@@ -23,6 +23,7 @@
 #include "stacks/addresses.h"
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
+#include "stacks/container_wait.h"
 #include "stacks/copy_calls.h"
 #include "stacks/data_plan.h"
 #include "stacks/deleted_services.h"
@@ -31,7 +32,9 @@
 #include "stacks/live_mounts.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
+#include "stacks/progress_output.h"
 #include "stacks/project_label.h"
+#include "stacks/project_marks.h"
 #include "stacks/project_mounts.h"
 #include "stacks/release.h"
 #include "stacks/rollback.h"
@@ -39,6 +42,7 @@
 #include "stacks/validate.h"
 #include "storage/local_volumes.h"
 #include "swarmd/v1/grants.calls.h"
+#include "swarmd/v1/lifecycle.calls.h"
 #include "swarmkit/v1/control.calls.h"
 #include "wait/failure_cause.h"
 #include "wait/wait.h"
@@ -154,11 +158,12 @@ Status ConcludeRelease(Invocation& run, ReleaseRun& release, const Status& statu
       Escaped(release.stack()), " ", target->number(), ConnectionFlags(run.flags)));
 }
 
-// One run of `stack deploy`. Each step reads the members that the steps before it have set.
+// One run of `stack deploy` or `compose up`. Each step reads the members that the steps before it
+// have set.
 class Deployment {
  public:
-  Deployment(Invocation& run, convert::Stack stack, bool wait)
-      : run_(run), stack_(std::move(stack)), wait_(wait) {}
+  Deployment(Invocation& run, convert::Stack stack, bool wait, UpOptions options)
+      : run_(run), stack_(std::move(stack)), wait_(wait), options_(std::move(options)) {}
 
   Status Run() {
     SWARM_ASSIGN_OR_RETURN(stored_, ServicesOf(run_.client, stack_.name));
@@ -174,6 +179,7 @@ class Deployment {
     // Complete the services of the files with mounts, labels and images.
     SWARM_RETURN_IF_ERROR(AdaptMounts());
     SWARM_RETURN_IF_ERROR(AddLabels());
+    SWARM_RETURN_IF_ERROR(ApplyScope(options_.scope, &stack_));
     const ClusterTags tags = ClusterTags::Read(run_, stack_);
     SWARM_RETURN_IF_ERROR(FindComposeProject(tags.listed().of_stack()));
     SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run_, &stack_, stored_, tags));
@@ -190,16 +196,18 @@ class Deployment {
     SWARM_RETURN_IF_ERROR(images.Build());
     SWARM_RETURN_IF_ERROR(LoadCopies(run_, mounts_));
     if (!builds.empty()) SWARM_RETURN_IF_ERROR(PlanAgain());
-    for (const std::string& line : rollout::BystanderLines(plan_))
-      run_.err += "Note: " + Escaped(line) + "\n";
-    SWARM_RETURN_IF_ERROR(ApplyPlan());
+    for (const std::string& line : rollout::BystanderLines(plan_)) {
+      if (!stack_.as_compose) run_.err += "Note: " + Escaped(line) + "\n";
+    }
+    SWARM_RETURN_IF_ERROR(stack_.as_compose ? ApplyAndAwaitContainers() : ApplyPlan());
     // The old tasks of a release that goes on still need what the next steps remove.
     if (is_left_to_leader_) return Status::Ok();
     RemoveObsoleteObjects(run_, plan_);
     images.RemoveOldBuilds();
     run_.Flush();
-    PrintAddresses(run_, stack_.name);
-    return wait_ ? ConfirmDeliveries(run_, facts_, mounts_) : Status::Ok();
+    if (!stack_.as_compose || (stack_.starts && WritesServices()))
+      PrintAddresses(run_, stack_.name);
+    return wait_ || stack_.as_compose ? ConfirmDeliveries(run_, facts_, mounts_) : Status::Ok();
   }
 
  private:
@@ -216,6 +224,7 @@ class Deployment {
         return bad.WithMessage(Escaped(service.place + ": " + bad.message()));
     }
     KeepNearLabels(stored_, &stack_);
+    stack_.marks = ProjectMarks(run_, stack_.folder);
     LabelDefiningFiles(&stack_);
     const auto nodes = run_.client.Call(pb::Control::kListNodes, pb::ListNodesRequest());
     AddLifecycleDefaults(nodes.ok() ? *nodes : pb::ListNodesResponse(), &stack_);
@@ -263,6 +272,7 @@ class Deployment {
         DropWarningsOfTakenVolumes(takeover_, *listed, &plan_.data);
     }
     PrintNotices(run_, plan_);
+    if (stack_.as_compose && !WritesServices()) return Status::Ok();
     for (const std::string& choice : mounts_.choices) run_.out += Escaped(choice) + "\n";
     return Status::Ok();
   }
@@ -282,11 +292,66 @@ class Deployment {
     return CheckPlan(run_, stack_.name, &plan_);
   }
 
+  bool WritesServices() const {
+    return std::ranges::any_of(
+        plan_.services, [](const ServiceStep& step) { return step.action != Action::kNone; });
+  }
+
+  // The leader's part ends with its last write, so that the next command supersedes nothing. The
+  // release gets its outcome from the services' health afterwards.
+  Status ApplyAndAwaitContainers() {
+    SWARM_ASSIGN_OR_RETURN(const TasksBefore before, ReadTasksBefore(run_.client, plan_));
+    if (options_.timeout || !run_.flags.Given("timeout"))
+      run_.client.SetTimeout(options_.timeout.value_or(kReleaseTimeout));
+    const std::optional<Duration> limit = run_.client.TimeLeft();
+    const SteadyTime began = run_.environment.steady();
+    SWARM_RETURN_IF_ERROR(ShortenGracePeriods());
+    SWARM_RETURN_IF_ERROR(ApplyPlan());
+    // Watching the release has extended the limit.
+    if (limit)
+      run_.client.SetTimeout(std::max(*limit - (run_.environment.steady() - began), Duration(1)));
+    const Status started =
+        AwaitContainers(run_, stack_.name, plan_, before, options_.awaits_health);
+    if (started.code() != Code::kDeadlineExceeded || !options_.timeout) return started;
+    return {Code::kAborted,
+            "application not healthy after the time of --wait-timeout: " + started.message()};
+  }
+
+  Status ShortenGracePeriods() {
+    if (!options_.stop_seconds) return Status::Ok();
+    std::vector<const pb::Service*> ending = plan_.orphans;
+    for (const ServiceStep& step : plan_.services) {
+      if (step.stored != nullptr && step.action != Action::kNone) ending.push_back(step.stored);
+    }
+    for (const pb::Service* service : ending) {
+      swarmd::v1::AnnounceStopRequest request;
+      request.set_service_id(service->id());
+      request.set_grace_seconds(*options_.stop_seconds);
+      SWARM_RETURN_IF_ERROR(
+          run_.client.Call(swarmd::v1::Lifecycle::kAnnounceStop, request).status());
+    }
+    return Status::Ok();
+  }
+
+  // Another deployment of the stack may create an object first. A new plan uses that object.
+  Status WriteObjectsOrPlanAgain() {
+    constexpr int kMostAttempts = 3;
+    for (int attempt = 1;; ++attempt) {
+      SWARM_RETURN_IF_ERROR(KeepPayloadsOfReleases(run_.client, &plan_));
+      Status written = WriteObjects(run_, &plan_);
+      if (written.code() != Code::kAlreadyExists) return written;
+      if (attempt == kMostAttempts)
+        return written.WithContext("another deployment may be changing stack " + stack_.name);
+      SWARM_RETURN_IF_ERROR(PlanAgain());
+    }
+  }
+
   Status ApplyPlan() {
     ReleaseRun release(run_, stack_.name, 0, wait_, run_.flags.Bool("atomic"));
+    if (stack_.as_compose) release.StartAsCompose();
     for (;;) {
-      SWARM_RETURN_IF_ERROR(KeepPayloadsOfReleases(run_.client, &plan_));
-      SWARM_RETURN_IF_ERROR(WriteObjects(run_, &plan_));
+      SWARM_RETURN_IF_ERROR(WriteObjectsOrPlanAgain());
+      if (stack_.as_compose && plan_.services.empty() && plan_.orphans.empty()) return Status::Ok();
       const Result<bool> applied = release.Apply(plan_);
       const bool is_outdated = applied.ok() && !*applied;
       is_left_to_leader_ = release.is_detached();
@@ -298,6 +363,7 @@ class Deployment {
   Invocation& run_;
   convert::Stack stack_;
   const bool wait_;
+  const UpOptions options_;
   bool is_left_to_leader_ = false;
   LabelCheck labels_{run_};
   MountFacts facts_;
@@ -317,6 +383,10 @@ std::vector<FlagSpec> DeployFlags() {
       {"together", 0, FlagKind::kBool, "",
        "Move the services of an older stack to one node, except those that are set to run across "
        "the cluster"},
+      {"service", 0, FlagKind::kStrings, "",
+       "Deploy only these services and their dependencies; the others stay as they are"},
+      {"no-deps", 0, FlagKind::kBool, "", "With --service, leave the dependencies as they are too"},
+      {"force-recreate", 0, FlagKind::kBool, "", "Also replace the tasks of unchanged services"},
       {"dry-run", 0, FlagKind::kBool, "", "Check the deployment and show what it would change"},
       {"no-validate", 0, FlagKind::kBool, "",
        "Skip the checks that the managers accept the stack and that a node can run each service"},
@@ -330,7 +400,33 @@ std::vector<FlagSpec> DeployFlags() {
 
 Status DeployStack(Invocation& run, convert::Stack stack) {
   SWARM_ASSIGN_OR_RETURN(const bool wait, WantsToWait(run));
-  return Deployment(run, std::move(stack), wait).Run();
+  DeployScope scope{.services = std::nullopt, .with_dependencies = !run.flags.Bool("no-deps")};
+  if (run.flags.Given("service")) scope.services = run.flags.Strings("service");
+  if (scope.services && scope.services->empty()) return run.Misused("--service names no service");
+  if (run.flags.Bool("force-recreate")) scope.of_named = convert::Recreation::kAlways;
+  return Deployment(run, std::move(stack), wait, {.scope = std::move(scope)}).Run();
+}
+
+Status BringUp(Invocation& run, convert::Stack stack, const UpOptions& options) {
+  stack.as_compose = true;
+  if (options.removes_orphans) {
+    stack.removal = convert::Removal::kAll;
+  } else if (!stack.origins.removes_orphans) {
+    stack.removal = convert::Removal::kNone;
+  }
+  ProgressOutput output(run);
+  const std::optional<Duration> own_timeout = run.client.timeout();
+  Status status = Deployment(output.run(), std::move(stack), false, options).Run();
+  // What follows, such as the logs or a one-off command, is not part of the release.
+  if (status.ok()) run.client.SetTimeout(own_timeout);
+  return status;
+}
+
+Status EnsureServices(Invocation& run, convert::Stack stack, std::vector<std::string> keys) {
+  return BringUp(run, std::move(stack),
+                 {.scope = {.services = std::move(keys),
+                            .of_named = convert::Recreation::kNever,
+                            .of_dependencies = convert::Recreation::kNever}});
 }
 
 }  // namespace swarm::ctl

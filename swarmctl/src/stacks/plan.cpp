@@ -127,8 +127,15 @@ class Planner {
     CheckVolumes();
     PlanServices();
     networks_.Finish();
-    RepeatMigrations();
+    if (stack_.starts) RepeatMigrations();
     AskForNewestImages();
+    for (std::size_t i = 0; i < plan_.services.size(); ++i) {
+      if (!stack_.starts) {
+        KeepFromStarting(&plan_.services[i]);
+      } else if (stack_.as_compose && stack_.services[i].second.pre_start_of.empty()) {
+        RunAgainIfExited(&plan_.services[i]);
+      }
+    }
     PlanPorts(state_.services.services(), &plan_);
     ReportPortClashes();
     AddEffects();
@@ -221,22 +228,73 @@ class Planner {
       LabelPreStartRun(service, &step);
       Link(service.pre_start_of.empty() ? key : service.pre_start_of, &step);
       KeepAutoscaledReplicas(service, &step);
-      LabelRenewal(service.renewal, &step);
-      SpareUnchangedJob(stack_.name, &step);
-      ChooseAction(stack_.name, names_, &step, &plan_);
-      RestartWithDependencies(service, steps, plan_, &step);
+      ChooseActionOf(service, steps, &step);
       CheckVolumesOfStep(service, step);
-      if (service.renewal && !step.renews_image && KeepsItsTag(step))
-        step.description.push_back(rollout::NewContentText(step.spec.task().container().image()));
       WarnOfImage(step);
-      if (step.action == Action::kNone) HandleUnchangedService(&step);
+      if (step.action == Action::kNone && stack_.starts) HandleUnchangedService(&step);
       WarnOfService(step, ReportObstacle(service, step));
     }
     for (const auto& [name, service] : stored) {
-      if (IsServiceOf(stack_.name, *service)) plan_.orphans.push_back(service);
+      if (!IsServiceOf(stack_.name, *service)) continue;
+      if (stack_.left_out.contains(NameOf(*service))) {
+        plan_.spared[NameOf(*service)] = "the command does not name it";
+      } else {
+        plan_.orphans.push_back(service);
+      }
     }
     if (!prune_) KeepServicesOfOtherFiles(stack_, &plan_);
     RelabelMovedServices(stack_, &plan_);
+  }
+
+  void ChooseActionOf(const convert::StackService& service,
+                      const std::map<std::string, std::size_t>& steps, ServiceStep* step) {
+    using convert::Recreation;
+    const bool is_kept = step->stored != nullptr && service.recreation == Recreation::kNever;
+    if (is_kept) {
+      KeepDefinition(step);
+    } else {
+      LabelRenewal(service.renewal, step);
+      SpareUnchangedJob(stack_.name, step);
+    }
+    if (!stack_.starts && step->stored != nullptr && model::Of(*step->stored).IsStopped())
+      option::kStopped.Set(step->spec.mutable_annotations()->mutable_labels(), "true");
+    ChooseAction(stack_.name, names_, step, &plan_);
+    if (is_kept) return;
+    if (service.renewal && !step->renews_image && KeepsItsTag(*step))
+      step->description.push_back(rollout::NewContentText(step->spec.task().container().image()));
+    if (service.recreation == Recreation::kWithNewVolumes && !IsCreated(*step)) {
+      // Anonymous volumes belong to the service's ID.
+      step->action = Action::kReplace;
+    } else if (service.recreation == Recreation::kAlways) {
+      GiveNewTasks("the command asks for new containers", step);
+    }
+    RestartWithDependencies(service, steps, plan_, step);
+  }
+
+  // Only the number of replicas follows the files, and a stopped service starts.
+  static void KeepDefinition(ServiceStep* step) {
+    pb::ServiceSpec kept = step->stored->spec();
+    if (kept.has_replicated() && step->spec.has_replicated())
+      *kept.mutable_replicated() = step->spec.replicated();
+    option::kStopped.Erase(kept.mutable_annotations()->mutable_labels());
+    step->spec = std::move(kept);
+  }
+
+  static void KeepFromStarting(ServiceStep* step) {
+    for (ServiceStep::Need& need : step->needs) need.waits = false;
+    const bool runs_job = model::Of(step->spec).IsJob() && step->action != Action::kNone;
+    if (StartsTasks(*step) || runs_job)
+      option::kStopped.Set(step->spec.mutable_annotations()->mutable_labels(), "true");
+  }
+
+  // Compose starts every container that has exited, whatever its exit code.
+  void RunAgainIfExited(ServiceStep* step) const {
+    if (step->stored == nullptr) return;
+    if (state_.completed.contains(step->stored->id())) GiveNewTasks("it has exited", step);
+    if (step->action == Action::kNone && model::Of(step->spec).RunsOnce() &&
+        !model::Of(step->spec).IsScheduledJob() &&
+        state_.completed_jobs.contains(step->stored->id()))
+      step->action = Action::kRepeat;
   }
 
   void LabelPreStartRun(const convert::StackService& service, ServiceStep* step) {
@@ -325,7 +383,8 @@ class Planner {
       const pb::ServiceSpec& job = plan_.services[need.step].spec;
       return need.waits && model::Of(job).RunsOnce() && rollout::HaveSameTag(job, step.spec);
     });
-    if (KeepsItsImage(step) && state_.moved_tags.contains(step.stored->id())) {
+    if (!stack_.as_compose && KeepsItsImage(step) &&
+        state_.moved_tags.contains(step.stored->id())) {
       plan_.notes.push_back("service " + step.name() +
                             " keeps its image, although its tag now points to another one; to "
                             "update it, deploy with --pull always");
@@ -386,7 +445,9 @@ class Planner {
       ServiceStep& step = plan_.services[i];
       const model::Service service = model::Of(step.spec);
       const bool runs = IsCreated(step) || (service.IsJob() && step.action != Action::kNone);
-      if (!runs || stack_.services[i].second.renewal || service.RunsOnlyOnSchedule() ||
+      const convert::StackService& wanted = stack_.services[i].second;
+      const bool is_kept = !IsCreated(step) && wanted.recreation == convert::Recreation::kNever;
+      if (!runs || is_kept || wanted.renewal || service.RunsOnlyOnSchedule() ||
           !registry::IsMovableTag(service.container().image()))
         continue;
       const auto leader = std::ranges::find_if(stack_.services, [&step](const auto& other) {
@@ -409,7 +470,7 @@ class Planner {
       Warn("service " + step->name(),
            "its last run has failed; see `swarmctl service logs " + step->name() + "`");
     }
-    if (state_.completed.contains(step->stored->id())) {
+    if (state_.completed.contains(step->stored->id()) && !stack_.as_compose) {
       Warn("service " + step->name(),
            "it exited with code 0 and is not restarted. To run it once more, use `swarmctl "
            "service update --force " +

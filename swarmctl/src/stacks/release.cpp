@@ -26,8 +26,6 @@
 namespace swarm::ctl {
 namespace {
 
-constexpr Duration kReleaseTimeout = std::chrono::minutes(10);
-
 // Returns "USER@HOST" for the user who runs swarmctl. Over ssh or a socket, the manager cannot tell
 // administrators apart by itself.
 std::string UserAtHost() {
@@ -99,6 +97,7 @@ Result<bool> ReleaseRun::Apply(const Plan& plan) {
   swarmd::v1::ReleasePlan message = rollout::MessageOf(plan);
   message.set_wait(wait_);
   message.set_atomic(atomic_);
+  message.set_starts_as_compose(as_compose_);
   message.set_max_failures(MostFailures(run_.flags));
   std::random_device random;
   const std::string id = absl::StrCat(random(), "-", random());
@@ -139,7 +138,8 @@ Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::Re
 }
 
 Result<bool> ReleaseRun::Watch(const std::string& id) {
-  const auto end = WatchRollout(run_, stack_, id, target_ == 0 && run_.flags.Bool("detach"));
+  const bool detaches = target_ == 0 && !as_compose_ && run_.flags.Bool("detach");
+  const auto end = WatchRollout(run_, stack_, id, detaches, as_compose_);
   if (!end.ok() && (IsUnanswered(end.status()) || end.status().cause() == Cause::kNoLeader)) {
     const bool may_undo =
         end.status().code() == Code::kCancelled && target_ == 0 && begun_->created();

@@ -1,6 +1,7 @@
 // Submits a plan to the leader as one release, or runs the plan here if the leader cannot.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -12,6 +13,9 @@
 
 namespace swarm::ctl {
 
+// How long a command waits for a release without --timeout.
+inline constexpr Duration kReleaseTimeout = std::chrono::minutes(10);
+
 // Repeats `attempt` while the managers elect a leader, for up to a minute.
 Status RetryAcrossElections(Invocation& run, const std::function<Status()>& attempt);
 
@@ -22,6 +26,8 @@ class ReleaseRun {
   ReleaseRun(Invocation& run, std::string stack, std::uint64_t target, bool wait, bool atomic)
       : run_(run), stack_(std::move(stack)), target_(target), wait_(wait), atomic_(atomic) {}
 
+  // Dependencies are then awaited as by `docker compose up`, and only troubles are shown.
+  void StartAsCompose() { as_compose_ = true; }
   // Returns false if the cluster has changed, so that the caller must make a new plan.
   Result<bool> Apply(const Plan& plan);
   // Reports the outcome to the leader, unless the leader has run the release itself.
@@ -51,6 +57,7 @@ class ReleaseRun {
   const bool atomic_;
   std::optional<swarmd::v1::BeginReleaseResponse> begun_;
   int plans_ = 0;
+  bool as_compose_ = false;
   bool is_run_by_leader_ = false;
   bool has_ended_ = false;
   bool is_detached_ = false;

@@ -35,10 +35,11 @@ class RolloutDisplay {
  public:
   // With `at_once`, output that is not a terminal gets each service's state at once, instead of
   // after kProgressLineInterval.
-  RolloutDisplay(Invocation& run, std::string stack, bool at_once)
+  RolloutDisplay(Invocation& run, std::string stack, bool at_once, bool terse)
       : run_(run),
         stack_(std::move(stack)),
         at_once_(at_once),
+        terse_(terse),
         columns_(run.environment.columns ? run.environment.columns() : 0),
         block_("stack", columns_) {}
   ~RolloutDisplay() {
@@ -126,6 +127,8 @@ class RolloutDisplay {
       AddFailure(event);
     } else if (event.kind() == RolloutEvent::WARNING) {
       run_.Warn(event.text());
+    } else if (terse_) {
+      if (event.text().ends_with(" removed")) run_.err += Escaped(event.text()) + "\n";
     } else if (!event.service().empty()) {
       Log(event.service(), event.text());
     } else {
@@ -158,6 +161,7 @@ class RolloutDisplay {
   Invocation& run_;
   const std::string stack_;
   const bool at_once_;
+  const bool terse_;
   const int columns_;
   // On a terminal, shows the services that the command still waits for.
   Display block_;
@@ -210,7 +214,7 @@ Result<RolloutProgress> NextProgress(Invocation& run, Pacer& pacer,
 Status DriveRollout(Invocation& run, const std::string& stack,
                     const swarmd::v1::ReleasePlan& plan) {
   rollout::Rollout steps(plan);
-  RolloutDisplay display(run, stack, false);
+  RolloutDisplay display(run, stack, false, plan.starts_as_compose());
   Pacer pacer(run);
   for (std::optional<Duration> poll_duration;;) {
     auto call = steps.NextCall(run.environment.steady());
@@ -243,11 +247,11 @@ Status DriveRollout(Invocation& run, const std::string& stack,
 }
 
 Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id,
-                                bool detach) {
+                                bool detach, bool terse) {
   swarmd::v1::WatchReleaseRequest request;
   request.set_stack(stack);
   request.set_id(id);
-  RolloutDisplay display(run, stack, id.empty());
+  RolloutDisplay display(run, stack, id.empty(), terse);
   Pacer pacer(run, "the release of stack");
   pacer.Describe(stack, "the leader runs it");
   const bool is_own = !id.empty();

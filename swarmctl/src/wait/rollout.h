@@ -20,8 +20,9 @@ struct RolloutEnd {
 };
 // Shows the progress of a rollout that the leader runs, until it ends. An empty `id` means the
 // stack's current rollout. An error means that the rollout's outcome is unknown. With `detach`, it
-// returns as soon as the rollout has to wait for a service.
+// returns as soon as the rollout has to wait for a service. With `terse`, the services that it
+// writes or that converge get no lines.
 Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id,
-                                bool detach = false);
+                                bool detach = false, bool terse = false);
 
 }  // namespace swarm::ctl

@@ -88,8 +88,8 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
   step->description = DescribeChanges(stored, described, network_names);
   if (const auto file = model::Of(step->spec).Get(option::kDefinedIn);
       file && !model::Of(stored).Has(option::kDefinedIn))
-    step->description.push_back(
-        absl::StrCat("deleting it from ", std::string(*file), " will remove it"));
+    step->description.push_back(absl::StrCat(
+        "deleting it from ", std::string(file->substr(0, file->rfind('#'))), " will remove it"));
   if (step->renews_image)
     step->description.push_back(NewContentText(stored.task().container().image()));
   step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||

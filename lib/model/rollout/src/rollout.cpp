@@ -67,7 +67,10 @@ Rollout::Rollout(api::ReleasePlan plan, const std::set<std::string>& failing)
       // A service that was already failing blocks only the dependants that the plan changes.
       const bool waits = need.waits() &&
                          !(needed.was_failing && plan_.steps(i).action() == api::ReleasePlan::NONE);
-      (waits ? needed.waiting : needed.following).push_back({i, need.required()});
+      const bool awaits_start =
+          plan_.starts_as_compose() && plan_.steps(need.step()).action() != api::ReleasePlan::NONE;
+      std::vector<Dependant>& others = awaits_start ? needed.starting : needed.following;
+      (waits ? needed.waiting : others).push_back({i, need.required()});
     }
     nodes_[i].missing = plan_.steps(i).needs_size();
     if (nodes_[i].missing == 0) ready_.insert(i);
@@ -128,13 +131,16 @@ void Rollout::OnStored(int index, const std::string& id) {
   node.written = true;
   ++decided_steps_;
   Unblock(&node.following);
-  if (!IsJudged(step)) return Unblock(&node.waiting);
+  if (!IsJudged(step)) {
+    Unblock(&node.starting);
+    return Unblock(&node.waiting);
+  }
   if (node.was_failing) {
     Emit(api::RolloutEvent::WARNING,
          absl::StrCat(subject, " was already failing before this release, which does not change ",
                       "it; see why with `swarmctl service ps ", NameOf(step), "`"));
   }
-  if (MustConverge(index) || !node.waiting.empty()) Watch(index, id);
+  if (MustConverge(index) || !node.waiting.empty() || !node.starting.empty()) Watch(index, id);
 }
 
 void Rollout::Unblock(std::vector<Dependant>* dependants) {
@@ -146,6 +152,7 @@ void Rollout::Unblock(std::vector<Dependant>* dependants) {
 // Skips all services that require the failed service, directly or indirectly.
 void Rollout::Fail(int index, const std::string& id, const Status& failure) {
   std::vector<Dependant> affected = std::exchange(nodes_[index].waiting, {});
+  affected.append_range(std::exchange(nodes_[index].starting, {}));
   if (MustConverge(index) || std::ranges::any_of(affected, &Dependant::required)) {
     result_ = failure;
     (*events_.Add() = FailureEvent(failure)).set_service_id(id);
@@ -162,6 +169,7 @@ void Rollout::Fail(int index, const std::string& id, const Status& failure) {
     } else if (!std::exchange(node.skipped, true)) {
       ++decided_steps_;
       affected.insert(affected.end(), node.following.begin(), node.following.end());
+      affected.insert(affected.end(), node.starting.begin(), node.starting.end());
       affected.insert(affected.end(), node.waiting.begin(), node.waiting.end());
     }
   }

@@ -6,6 +6,7 @@
 
 #include "model/service.h"
 #include "rollout/rollout.h"
+#include "rollout/start.h"
 #include "task_counts/tally.h"
 
 namespace swarm::rollout {
@@ -87,9 +88,11 @@ void Rollout::Observe(const std::string& id, const Observation* seen, SteadyTime
   Result<bool> over = RemovedMeanwhile(NameOf(plan_.steps(wait.step)));
   if (seen != nullptr) {
     wait.tracker.Advance(*seen, now, date);
+    if (!wait.observed && plan_.steps(wait.step).action() != api::ReleasePlan::NONE)
+      wait.since = seen->service.meta().version().index();
     wait.observed = true;
     wait.due = wait.tracker.Due(now);
-    over = Assess(*seen, wait);
+    over = plan_.starts_as_compose() ? AssessAsCompose(*seen, wait, date) : Assess(*seen, wait);
   }
   if (!over.ok()) Fail(wait.step, id, over.status());
   if (!over.ok() || *over) waits_.erase(found);
@@ -100,6 +103,10 @@ Result<bool> Rollout::Assess(const Observation& seen, const Wait& wait) {
   const Progress& progress = wait.tracker.progress();
   const std::string& failure = wait.tracker.failure();
   const Stage stage = wait.tracker.stage();
+  const Step& step = plan_.steps(wait.step);
+  if (step.action() != api::ReleasePlan::NONE && model::Of(seen.service).IsStopped() &&
+      !model::Of(step.spec()).IsStopped())
+    return NotConverged(name, "it was stopped meanwhile");
   // A new global service wants 0 tasks until the orchestrator has seen it. So accept 0 wanted tasks
   // only once that state has lasted a while.
   const Stage usable =
@@ -118,6 +125,23 @@ Result<bool> Rollout::Assess(const Observation& seen, const Wait& wait) {
   }
   if (stage >= usable) Unblock(&nodes_[wait.step].waiting);
   return over;
+}
+
+Result<bool> Rollout::AssessAsCompose(const Observation& seen, const Wait& wait, WallTime date) {
+  Node& node = nodes_[wait.step];
+  const Start start = StartOf(seen, wait.since, date);
+  const bool is_settled = wait.tracker.stage() == Stage::kSettled;
+  if (start.is_done || is_settled) Unblock(&node.starting);
+  if ((start.is_done && start.progress.idle()) || is_settled) Unblock(&node.waiting);
+  if (node.starting.empty() && node.waiting.empty()) return true;
+  for (const std::string* failure : {&start.failure, &start.illness, &wait.tracker.failure()}) {
+    if (failure->empty()) continue;
+    const Status why = model::Of(seen.service).IsJob()
+                           ? JobFailure(seen, *failure)
+                           : NotConverged(NameOf(seen.service), *failure);
+    return why.WithContext("dependency failed to start");
+  }
+  return false;
 }
 
 google::protobuf::RepeatedPtrField<api::RolloutProgress::Waiting> Rollout::Waiting() const {

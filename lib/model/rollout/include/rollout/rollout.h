@@ -75,6 +75,7 @@ class Rollout {
   // A service in the dependency graph. Each list is emptied once its dependants are unblocked.
   struct Node {
     std::vector<Dependant> following;  // unblocked when this service is stored
+    std::vector<Dependant> starting;   // unblocked when its containers have started
     std::vector<Dependant> waiting;    // unblocked when this service is healthy or complete
     int missing = 0;                   // the number of this service's unmet dependencies
     std::string adopted_id;            // set if an earlier leader has written the service
@@ -96,6 +97,7 @@ class Rollout {
     int step;
     Tracker tracker;
     bool observed = false;
+    std::uint64_t since = 0;  // as for StartOf
     std::optional<SteadyTime> due = SteadyTime();
   };
   // A run of a migration that began before this release, and must end before the rollout writes.
@@ -126,6 +128,7 @@ class Rollout {
   void Watch(int index, const std::string& id);
   // Returns whether the wait is over.
   Result<bool> Assess(const Observation& seen, const Wait& wait);
+  Result<bool> AssessAsCompose(const Observation& seen, const Wait& wait, WallTime date);
   google::protobuf::RepeatedPtrField<api::RolloutProgress::Waiting> Waiting() const;
 
   const api::ReleasePlan plan_;
