@@ -18,30 +18,6 @@
 namespace swarm::ctl {
 namespace {
 
-// Returns whether the stored secret has the content `data`. Managers never reveal a secret's
-// content, but they refuse an update that changes it. So this function submits an update with
-// `data`, and with an impossible version, which keeps the update from being stored.
-Result<bool> HasContent(Client& client, const pb::Secret& stored, const std::string& data) {
-  validation::Request request;
-  pb::UpdateSecretRequest& update = *request.add_writes()->mutable_update_secret();
-  update.set_secret_id(stored.id());
-  update.mutable_secret_version()->set_index(kImpossibleVersion);
-  *update.mutable_spec() = stored.spec();
-  update.mutable_spec()->set_data(data);
-  const auto validated = client.Call(swarmd::v1::Deployments::kValidateDeployment, request);
-  Status answer = validated.status();
-  if (IsLacking(answer)) {
-    // A Docker Engine has no validation RPC, so send the update itself. It compares the
-    // content before it checks the version.
-    answer = client.Call(pb::Control::kUpdateSecret, update).status();
-  } else if (answer.ok() && !validated->refusals().empty()) {
-    answer = validation::StatusOf(validated->refusals(0));
-  }
-  if (answer.code() == Code::kInvalidArgument) return false;
-  if (answer.ok() || IsVersionConflict(answer)) return true;
-  return answer;
-}
-
 Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState* state) {
   std::map<std::string, const convert::StackFile*> declared;
   for (const auto& [key, file] : stack.secrets) {
@@ -67,7 +43,8 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
     wanted.set_data(declared.at(name)->data);
     for (const auto& write : services::WritesToDeploy(versions, wanted, WallTime())) {
       if (write.existing == nullptr) break;
-      SWARM_ASSIGN_OR_RETURN(const bool same, HasContent(client, *write.existing, wanted.data()));
+      SWARM_ASSIGN_OR_RETURN(const bool same,
+                             SecretHasContent(client, *write.existing, wanted.data()));
       if (!same) continue;
       state->same_secrets.insert(write.existing->id());
       break;
@@ -121,6 +98,30 @@ bool HasUnencryptedIngress(Client& client, const convert::Stack& stack, const Cl
 }
 
 }  // namespace
+
+// Managers never reveal a secret's
+// content, but they refuse an update that changes it. So this function submits an update with
+// `data`, and with an impossible version, which keeps the update from being stored.
+Result<bool> SecretHasContent(Client& client, const pb::Secret& stored, const std::string& data) {
+  validation::Request request;
+  pb::UpdateSecretRequest& update = *request.add_writes()->mutable_update_secret();
+  update.set_secret_id(stored.id());
+  update.mutable_secret_version()->set_index(kImpossibleVersion);
+  *update.mutable_spec() = stored.spec();
+  update.mutable_spec()->set_data(data);
+  const auto validated = client.Call(swarmd::v1::Deployments::kValidateDeployment, request);
+  Status answer = validated.status();
+  if (IsLacking(answer)) {
+    // A Docker Engine has no validation RPC, so send the update itself. It compares the
+    // content before it checks the version.
+    answer = client.Call(pb::Control::kUpdateSecret, update).status();
+  } else if (answer.ok() && !validated->refusals().empty()) {
+    answer = validation::StatusOf(validated->refusals(0));
+  }
+  if (answer.code() == Code::kInvalidArgument) return false;
+  if (answer.ok() || IsVersionConflict(answer)) return true;
+  return answer;
+}
 
 Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack) {
   const bool deploys = !stack.services.empty() || !stack.left_out.empty();

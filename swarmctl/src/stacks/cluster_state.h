@@ -19,6 +19,8 @@ namespace swarm::ctl {
 // No object has this version, so a manager checks an update with it and then refuses to store it.
 inline constexpr std::uint64_t kImpossibleVersion = access::kCheckVersion;
 
+Result<bool> SecretHasContent(Client& client, const pb::Secret& stored, const std::string& data);
+
 struct ClusterState {
   pb::ListServicesResponse services;  // all services, whether in a stack or not
   pb::ListNetworksResponse networks;

@@ -1,4 +1,4 @@
-// swarmctl secret and swarmctl config: create, inspect, ls, remove.
+// swarmctl secret and swarmctl config: create, inspect, ls, remove, update.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -17,7 +17,10 @@
 #include "output/table.h"
 #include "output/words.h"
 #include "services/gateway_warnings.h"
+#include "storage/payload_update.h"
+#include "storage/payload_versions.h"
 #include "swarmd/v1/gateway.calls.h"
+#include "wait/wait.h"
 
 namespace swarm::ctl {
 namespace {
@@ -48,6 +51,28 @@ Status SetLabelsOfObject(Invocation& run, pb::Annotations* annotations) {
   return Status::Ok();
 }
 
+// The file is the second argument or --file. "" and "-" are the standard input.
+Result<std::string> DataFileOf(Invocation& run) {
+  if (run.arguments.size() < 2) return run.flags.String("file");
+  if (!run.flags.Given("file")) return run.arguments[1];
+  return run.Misused("the file is named twice: as an argument and by --file");
+}
+
+Result<std::string> ReadData(Invocation& run, std::string path) {
+  if (path == "-") path.clear();
+  auto data = run.environment.read(path);
+  if (data.ok()) return data;
+  return data.status().WithContext(path.empty() ? "Error reading content from STDIN"
+                                                : "Error reading from file '" + path + "'");
+}
+
+template <class Kind>
+Status WithUpdateHint(const Status& error, const std::string& name, const std::string& more = "") {
+  return error.WithMessage(absl::StrCat(error.message(),
+                                        "\nhint: to give it a new value, run `swarmctl ",
+                                        Kind::kWord, " update ", Escaped(name), "`", more));
+}
+
 // As words: the name, and a file unless the data comes from standard input.
 template <class Kind>
 Status CreateObject(Invocation& run) {
@@ -57,28 +82,34 @@ Status CreateObject(Invocation& run) {
                        " name as an argument, and accepts " + word +
                        " data via stdin or via a file");
   }
-  const bool two_files = run.arguments.size() > 1 && run.flags.Given("file");
-  if (two_files) return run.Misused("the file is named twice: as an argument and by --file");
+  SWARM_ASSIGN_OR_RETURN(const std::string path, DataFileOf(run));
   typename Kind::Spec spec;
   spec.mutable_annotations()->set_name(run.arguments[0]);
   SWARM_RETURN_IF_ERROR(SetLabelsOfObject(run, spec.mutable_annotations()));
-  std::string path = run.arguments.size() > 1 ? run.arguments[1] : run.flags.String("file");
-  const bool has_file = !path.empty();
-  if (path == "-") path.clear();
   if (run.flags.Given("driver")) Kind::SetDriver(run.flags.String("driver"), &spec);
-  if (has_file || !run.flags.Given("driver")) {
-    const auto data = run.environment.read(path);
-    if (!data.ok()) {
-      return data.status().WithContext(path.empty() ? "Error reading content from STDIN"
-                                                    : "Error reading from file '" + path + "'");
-    }
-    spec.set_data(*data);
+  if (!path.empty() || !run.flags.Given("driver")) {
+    SWARM_ASSIGN_OR_RETURN(*spec.mutable_data(), ReadData(run, path));
   }
-  SWARM_ASSIGN_OR_RETURN(const auto made, Kind::Create(run.client, spec));
-  run.out += made.id() + "\n";
+  const auto made = Kind::Create(run.client, spec);
+  if (made.status().code() == Code::kAlreadyExists)
+    return WithUpdateHint<Kind>(made.status(), run.arguments[0]);
+  SWARM_RETURN_IF_ERROR(made.status());
+  run.out += made->id() + "\n";
   if (std::is_same_v<Kind, Secrets> && option::kCertificate.In(spec.annotations()))
     WarnOfGateway(run, run.arguments[0]);
   return Status::Ok();
+}
+
+template <class Kind>
+Status UpdateObject(Invocation& run) {
+  const std::string word = Kind::kWord;
+  if (run.arguments.empty() || run.arguments.size() > 2)
+    return run.Misused("update takes a " + word +
+                       ", and reads its new value from a file or from standard input");
+  SWARM_ASSIGN_OR_RETURN(const std::string path, DataFileOf(run));
+  SWARM_ASSIGN_OR_RETURN(const std::string data, ReadData(run, path));
+  if (data.empty()) return {Code::kInvalidArgument, "the new value of the " + word + " is empty"};
+  return UpdatePayload<Kind>(run, run.arguments[0], data);
 }
 
 // The newest first.
@@ -139,7 +170,7 @@ Status InspectObject(Invocation& run) {
                        " ID or name");
   }
   SWARM_ASSIGN_OR_RETURN(const auto object,
-                         Kind::Find(run.client, run.arguments[0], Purpose::kShow));
+                         FindCurrent<Kind>(run.client, run.arguments[0], Purpose::kShow));
   return ShowOne(run, object, [&] { return SummarizeObject(run, object); });
 }
 
@@ -190,6 +221,30 @@ void WarnOfLostCertificate(Invocation& run, const std::string& secret,
   }
 }
 
+// Removes all other versions of a name that was given new values, or none if any version is in use.
+template <class Kind>
+Status RemoveLaterVersions(Invocation& run, const typename Kind::Object& first) {
+  const std::string& name = services::NameInStack(first);
+  SWARM_ASSIGN_OR_RETURN(const auto versions, VersionsOf<Kind>(run.client, name));
+  SWARM_ASSIGN_OR_RETURN(const auto all,
+                         run.client.Call(pb::Control::kListServices, pb::ListServicesRequest()));
+  std::vector<std::string> users;
+  for (const pb::Service& service : all.services()) {
+    const auto is_used = [&service](const auto& one) { return Uses<Kind>(service.spec(), one); };
+    if (std::ranges::any_of(versions, is_used))
+      users.push_back(service.spec().annotations().name());
+  }
+  if (!users.empty()) {
+    return {Code::kInvalidArgument,
+            Escaped(absl::StrCat(Kind::kWord, " '", name, "' is in use by ", Join(users, ", "))),
+            Cause::kInUse};
+  }
+  for (const auto& version : versions) {
+    if (version.id() != first.id()) SWARM_RETURN_IF_ERROR(Kind::Remove(run.client, version.id()));
+  }
+  return Status::Ok();
+}
+
 template <class Kind>
 Status RemoveObject(Invocation& run) {
   const std::string missing = std::string("remove command takes a ") + Kind::kWord + " ID or name";
@@ -199,12 +254,25 @@ Status RemoveObject(Invocation& run) {
     swarmd::v1::ListDomainsResponse before;
     if (std::is_same_v<Kind, Secrets> && option::kCertificate.In(annotations))
       before = DomainsOfGateway(run);
-    SWARM_RETURN_IF_ERROR(Kind::Remove(run.client, object.id()));
+    const std::string& name = services::NameInStack(object);
+    Status removed = services::IsReplaced(object) && name == text
+                         ? RemoveLaterVersions<Kind>(run, object)
+                         : Status::Ok();
+    if (removed.ok()) removed = Kind::Remove(run.client, object.id());
+    if (removed.cause() == Cause::kInUse)
+      return WithUpdateHint<Kind>(removed, name,
+                                  "; to remove it, first take it out of what uses it");
+    SWARM_RETURN_IF_ERROR(removed);
     run.out += object.id() + "\n";
     WarnOfLostCertificate(run, annotations.name(), before);
     return Status::Ok();
   });
 }
+
+constexpr const char* kPayloadUpdateAbout =
+    "The services get the value at the same path, by a rolling update. Compose files and grants\n"
+    "keep the name, and a rollback keeps the new value. If the command is interrupted, run it "
+    "again.";
 
 template <class Kind>
 Command Commands(const std::string& group_summary, Completes names, const FlagSpec* driver) {
@@ -215,6 +283,8 @@ Command Commands(const std::string& group_summary, Completes names, const FlagSp
   file.completes = Completes::kFiles;
   std::vector<FlagSpec> create = {file, {"label", 0, FlagKind::kPairs, "", "Label (key=value)"}};
   if (driver) create.push_back(*driver);
+  std::vector<FlagSpec> update = {file};
+  update.append_range(WaitFlags(/*by_default=*/true));
   return {
       word,
       {},
@@ -238,7 +308,18 @@ Command Commands(const std::string& group_summary, Completes names, const FlagSp
         {},
         {},
         RemoveObject<Kind>,
-        names}},
+        names},
+       {"update",
+        {},
+        "<" + word + " name> [file|-]",
+        "Give a " + word + " a new value, and update the services that use it",
+        update,
+        {},
+        UpdateObject<Kind>,
+        names,
+        kPayloadUpdateAbout,
+        kAnyNumber,
+        Completes::kFiles}},
       nullptr};
 }
 

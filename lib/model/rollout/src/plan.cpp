@@ -63,6 +63,20 @@ void KeepFileOfUnchanged(const pb::ServiceSpec& stored, pb::ServiceSpec* wanted)
   if (SameMeaning(stored, kept)) *wanted = std::move(kept);
 }
 
+// The label with a job's variables is no reason to run the job again.
+void KeepVariablesOfUnchangedJob(const pb::ServiceSpec& stored, pb::ServiceSpec* wanted) {
+  const model::Service before = model::Of(stored);
+  if (!before.IsJob() ||
+      before.Get(option::kVariables) == model::Of(*wanted).Get(option::kVariables))
+    return;
+  pb::ServiceSpec kept = *wanted;
+  option::Labels* labels = kept.mutable_annotations()->mutable_labels();
+  option::kVariables.Erase(labels);
+  if (const auto sources = before.Get(option::kVariables)) option::kVariables.Set(labels, *sources);
+  KeepFileOfUnchanged(stored, &kept);
+  if (SameMeaning(stored, kept)) *wanted = std::move(kept);
+}
+
 }  // namespace
 
 void ChooseAction(const std::string& stack, const std::map<std::string, std::string>& network_names,
@@ -80,6 +94,7 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
   if (step->renews_image)
     step->spec.mutable_task()->set_force_update(stored.task().force_update() + 1);
   KeepFileOfUnchanged(stored, &step->spec);
+  KeepVariablesOfUnchangedJob(stored, &step->spec);
   step->action = SameMeaning(stored, step->spec) ? Action::kNone : Action::kUpdate;
   if (step->action == Action::kNone) return;
   step->changes = DiffServices(stored, step->spec, network_names);
@@ -92,6 +107,9 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
         "deleting it from ", std::string(file->substr(0, file->rfind('#'))), " will remove it"));
   if (step->renews_image)
     step->description.push_back(NewContentText(stored.task().container().image()));
+  if (step->description.empty() &&
+      model::Of(stored).Get(option::kVariables) != model::Of(step->spec).Get(option::kVariables))
+    step->description.emplace_back("it notes which variables it uses");
   step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||
                          domains::TargetsOf(stored) != domains::TargetsOf(step->spec) ||
                          !domains::ProtectionOf(stored).Covers(domains::ProtectionOf(step->spec));
