@@ -50,6 +50,7 @@ class ExamplesTest(guide_pages_test.GuideTest):
         self.run_examples("stack deploy, stack history, stack ps, stack logs, stack watch, status")
         self.run_examples("web, events, service ls, service logs, service history")
         self.run_examples("exec, run, cp, port-forward, secret create, image load, image prune")
+        self.run_examples("secret update, stack env set")
         self.run_examples("service create, service scale, service update")
         self.run_examples("gateway enable, gateway ls, gateway trust, gateway root, gateway logs")
         self.run_examples("stack rollback, stack ls, stats, top, completion bash")

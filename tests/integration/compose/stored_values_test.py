@@ -1,0 +1,110 @@
+#!/usr/bin/python3
+"""Secrets that get a new value, and variables that the cluster stores, on a real node."""
+import json
+from pathlib import Path
+
+from image_archives import image_archive
+from namespace_cluster import NamespaceCluster, main
+
+PROJECT = """
+name: shop
+services:
+  web:
+    image: box:1
+    command: [sleep, "999"]
+    init: true
+    restart: always
+    deploy: {update_config: {monitor: 1ms}}
+    env_file: .env
+    environment: {URL: "db://${PASSWORD:?}", COLOR: "${COLOR:-red}"}
+    secrets: [{source: key, target: token}]
+secrets: {key: {external: true}}
+"""
+
+
+class StoredValuesTest(NamespaceCluster):
+    def attempt(self, *arguments, at=1, **more):
+        return super().attempt(*arguments, at=at, **more)
+
+    def grant(self, name, *flags):
+        self.ctl("access", "grant", name, "--out", name, *flags)
+        return ["-s", "tcp://10.77.0.1", "--credentials", name]
+
+    def deploy(self, *connection, code=0):
+        done = self.attempt(*connection, "stack", "deploy", "--resolve-image", "never")
+        self.assertEqual(done.returncode, code, done.stderr.decode())
+        return done.stderr.decode()
+
+    def inside(self, script, service="shop_web"):
+        return self.ctl("exec", service, "--", "sh", "-c", script).strip()
+
+    def test(self):
+        self.make_cluster(1)
+        self.ctl("image", "load", "-", data=image_archive("box:1", {}, [("bin/sh", "/busybox")]))
+        self.ctl("secret", "create", "key", data=b"leaked")
+        self.ci = self.grant("ci", "--role", "deployer", "--stack", "shop", "--allow", "secret:key")
+        Path("compose.yaml").write_text(PROJECT)
+        Path(".env").write_text("PASSWORD=hunter2\nCOLOR=blue\n")
+        self.deploy()
+        self.try_lacking_variable()
+        self.try_stored_variables()
+        self.try_rights()
+        self.try_new_secret()
+        self.ctl("stack", "rm", "shop")
+        self.assertEqual(self.ctl("stack", "env", "get", "PASSWORD"), "hunter3\n")
+        self.ctl("service", "rm", "alone")
+        self.ctl("secret", "rm", "key")
+        self.assertEqual(self.ctl("secret", "ls", "-q"), "")
+
+    def try_lacking_variable(self):
+        Path(".env").write_text("PASSWORD=hunter2\n")
+        self.assertIn("variable COLOR is not set, but had a value for shop_web", self.deploy(code=255))
+
+    def try_stored_variables(self):
+        Path(".env").write_text("PASSWORD=hunter2\nCOLOR=blue\n")
+        self.ctl("stack", "env", "import")
+        self.ctl(*self.ci, "stack", "env", "set", "PASSWORD", data=b"hunter3\n")
+        warnings = self.deploy()
+        self.assertIn(".env differs from the stored variables in PASSWORD", warnings)
+        self.assertNotIn("hunter", warnings)
+        self.assertEqual(self.inside("echo $URL $PASSWORD $COLOR"), "db://hunter3 hunter3 blue")
+        Path(".env").unlink()
+        self.assert_deployment_changes_nothing()
+
+    def assert_deployment_changes_nothing(self):
+        before = json.loads(self.ctl("service", "inspect", "shop_web", "--format", "json"))
+        self.deploy(*self.ci)
+        self.assertEqual(json.loads(self.ctl("service", "inspect", "shop_web", "--format", "json"))["spec"],
+                         before["spec"])
+
+    def try_rights(self):
+        viewer = self.grant("viewer", "--role", "viewer")
+        other = self.grant("other", "--role", "deployer", "--stack", "blog")
+        self.assertEqual(self.ctl(*viewer, "stack", "env", "ls", "-q"), "COLOR\nPASSWORD\n")
+        for caller in viewer, other:
+            self.ctl(*caller, "stack", "env", "get", "PASSWORD", code=255)
+            self.ctl(*caller, "stack", "env", "set", "PASSWORD=hunter4", code=255)
+            self.assertIn("PASSWORD must be set", self.ctl(*caller, "stack", "config", code=255))
+        records = self.ctl("audit", "ls", "--format", "json")
+        self.assertIn("ChangeVariables", records)
+        self.assertNotIn("hunter", records + self.ctl("secret", "ls", "--format", "json"))
+
+    def try_new_secret(self):
+        self.ctl("service", "create", "--name", "alone", "--secret", "key", "--init", "--update-monitor", "1ms",
+                 "box:1", "sleep", "999")
+        self.assertIn("secret update key", self.ctl("secret", "rm", "key", code=255))
+        self.assertIn("secret update key", self.ctl("secret", "create", "key", data=b"x", code=255))
+        version = self.ctl("secret", "update", "key", data=b"fresh")
+        self.assertEqual(self.ctl("secret", "update", "key", data=b"fresh"), version)
+        self.assertEqual(self.inside("cat /run/secrets/token"), "fresh")
+        self.assertEqual(self.inside("cat /run/secrets/key", "alone"), "fresh")
+        self.assert_deployment_changes_nothing()
+        self.ctl(*self.ci, "stack", "rollback", "shop", "1", "--wait")
+        self.assertEqual(self.inside("echo $PASSWORD; cat /run/secrets/token"), "hunter2\nfresh")
+        self.ctl("service", "update", "alone", "--rollback", "--wait")
+        self.assertEqual(self.inside("cat /run/secrets/key", "alone"), "fresh")
+        self.assertIn("in use", self.ctl("secret", "rm", "key", code=255))
+
+
+if __name__ == "__main__":
+    main()
