@@ -32,7 +32,7 @@ bool IsForNodes(const rpc::Method& method) {
 bool IsForViewers(const rpc::Method& method) {
   const std::string& name = method.short_name;
   for (const char* hidden : {"Resource", "Extension", "UnlockKey", "Grants", "Plugins", "Receivers",
-                             "Admission", "DataPlan", "BackupKey"}) {
+                             "Admission", "DataPlan", "BackupKey", "Processes"}) {
     if (name.contains(hidden)) return false;
   }
   return !IsForNodes(method) && (name.starts_with("Get") || name.starts_with("List") ||

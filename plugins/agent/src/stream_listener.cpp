@@ -82,7 +82,7 @@ void StreamListener::Attach(const std::string& order_id) {
         detached_.erase(key);
         streams_.erase(key);
       },
-      std::bind_front(&StreamListener::Detach, this, key)});
+      std::bind_front(&StreamListener::Detach, this, key), std::ref(parts_.read_processes)});
   streams_.emplace(key, stream);
   stream->Attach(order_id);
 }

@@ -19,6 +19,7 @@
 #include "options.h"
 #include "swarm/agent.h"
 #include "swarm/log.h"
+#include "task_io/process_table.h"
 #include "volume_calls.h"
 
 namespace swarmd::v1 {
@@ -45,6 +46,9 @@ class StreamListener : public std::enable_shared_from_this<StreamListener> {
     // Returns the controller of a task of this node. The pointer must not be kept.
     Function<Result<Controller*>(const std::string& task_id)> find_controller;
     Function<void(const NodeVolumeRequest&, VolumeCalls::Answered)> serve_volumes = nullptr;
+    // As in StreamServer::Parts.
+    Function<void(std::vector<int>, Function<void(task_io::ProcessTable)>)> read_processes =
+        nullptr;
   };
   explicit StreamListener(Parts parts);
 

@@ -71,6 +71,22 @@ void AskUsage(const RunningContainer& container, std::int64_t memory_limit,
       });
 }
 
+void AskProcesses(const RunningContainer& container,
+                  Function<void(Result<task_io::ProcessTable>)> done) {
+  SendDetached(*container.client, engine::Request::Get(container.Path("/top")),
+               [done = std::move(done)](const engine::Reply& reply) mutable {
+                 if (reply.failure == engine::Failure::kNotFound)
+                   return done(task_io::NotRunning());
+                 if (!reply.ok()) return done(AccessFailure(reply));
+                 const Result<nlohmann::json> body = reply.Json();
+                 if (!body.ok()) return done(body.status());
+                 task_io::ProcessTable table;
+                 for (const nlohmann::json& row : At(*body, "Processes"))
+                   table.push_back(Texts(row));
+                 done(std::move(table));
+               });
+}
+
 Status AccessFailure(const engine::Reply& reply) {
   if (reply.engine_message.empty()) return reply.status;
   return {reply.status.code(), reply.engine_message};

@@ -11,6 +11,7 @@
 
 #include "attached_client.h"
 #include "engine_client/raw_call.h"
+#include "task_io/process_table.h"
 #include "task_io/pump.h"
 
 namespace swarm::executor_docker {
@@ -52,6 +53,8 @@ ChannelPtr WriteArchive(RunningContainer container, std::string folder, bool to_
 // access.cpp
 void AskUsage(const RunningContainer& container, std::int64_t memory_limit,
               Function<void(Result<TaskUsage>)> done);
+void AskProcesses(const RunningContainer& container,
+                  Function<void(Result<task_io::ProcessTable>)> done);
 // Parses the response to GET /containers/ID/stats. Omits the memory limit, because the engine
 // reports the machine's memory if there is no limit.
 Result<TaskUsage> ParseUsage(const nlohmann::json& stats);

@@ -189,6 +189,15 @@ void DockerController::ConnectPort(std::uint16_t port, StreamOpened opened) noex
       std::move(opened));
 }
 
+void DockerController::DescribeProcesses(
+    Function<void(Result<task_io::ProcessTable>)> done) noexcept {
+  Post([this, done = std::move(done)]() mutable {
+    const auto container = core_->Running(*handle_);
+    if (!container.ok()) return done(container.status());
+    AskProcesses(*container, std::move(done));
+  });
+}
+
 void DockerController::Usage(Function<void(Result<TaskUsage>)> done) noexcept {
   Post([this, done = std::move(done)]() mutable {
     const auto container = core_->Running(*handle_);

@@ -9,6 +9,7 @@
 #include "swarm/progress.h"
 #include "task_io/attachable.h"
 #include "task_io/privileged_exec.h"
+#include "task_io/process_table.h"
 #include "task_io/restartable.h"
 #include "task_io/user_files.h"
 #include "task_output/removes_at_stop.h"
@@ -25,6 +26,7 @@ class DockerController final : public ControllerBase,
                                public TaskPorts,
                                public task_io::Attachable,
                                public task_io::PrivilegedExec,
+                               public task_io::ProcessTableSource,
                                public task_io::Restartable,
                                public task_io::UserFiles,
                                public UsageSource {
@@ -47,6 +49,7 @@ class DockerController final : public ControllerBase,
   void WriteFiles(std::string folder, StreamOpened opened) noexcept override;
   void WriteUserFiles(std::string folder, StreamOpened opened) noexcept override;
   void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
+  void DescribeProcesses(Function<void(Result<task_io::ProcessTable>)> done) noexcept override;
   void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
   void ForgetRun(Function<void(Status)> done) noexcept override;
 

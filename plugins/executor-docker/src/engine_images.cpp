@@ -1,5 +1,8 @@
 #include "engine_images.h"
 
+#include <google/protobuf/util/time_util.h>
+
+#include <algorithm>
 #include <utility>
 
 #include "access.h"
@@ -17,6 +20,30 @@ std::string DigestOfCopy(const std::string& tag) {
   if (at == std::string::npos) return "";
   std::string digest = "sha256:" + tag.substr(at + kMark.size());
   return registry::IsDigest(digest) ? digest : "";
+}
+
+void DescribeTag(const nlohmann::json& image, swarmd::v1::EngineReport::Tag* tag) {
+  using google::protobuf::util::TimeUtil;
+  constexpr std::size_t kMostBytesOfDefaults = 1024;
+  const auto read_time = [](const nlohmann::json& text, google::protobuf::Timestamp* time) {
+    return TimeUtil::FromString(Text(text), time) && time->seconds() > 0;
+  };
+  tag->set_size(static_cast<std::uint64_t>(std::max<std::int64_t>(Number(At(image, "Size")), 0)));
+  if (!read_time(At(image, "Created"), tag->mutable_created_at())) tag->clear_created_at();
+  if (!read_time(At(At(image, "Metadata"), "LastTagTime"), tag->mutable_named_at()))
+    tag->clear_named_at();
+  const nlohmann::json& config = At(image, "Config");
+  swarmd::v1::ImageDefaults& defaults = *tag->mutable_defaults();
+  for (std::string& word : Texts(At(config, "Entrypoint")))
+    defaults.add_entrypoint(std::move(word));
+  for (std::string& word : Texts(At(config, "Cmd"))) defaults.add_command(std::move(word));
+  for (const auto& port : At(config, "ExposedPorts").items())
+    defaults.add_exposed_ports(port.key());
+  // These are only shown, so they must not make the report too large.
+  if (defaults.ByteSizeLong() > kMostBytesOfDefaults) defaults.Clear();
+  const std::vector<std::string> test = Texts(At(At(config, "Healthcheck"), "Test"));
+  defaults.set_has_health_check(!test.empty() && test[0] != "NONE");
+  defaults.set_platform(Text(At(image, "Os")) + "/" + Text(At(image, "Architecture")));
 }
 
 }  // namespace
@@ -76,6 +103,7 @@ Async<Result<swarmd::v1::EngineReport>> EngineImages::AskReport(
     swarmd::v1::EngineReport::Tag& tag = *out.add_tags();
     tag.set_name(name);
     tag.set_id(Text(At(*image, "Id")));
+    DescribeTag(*image, &tag);
     for (std::string& digest : RegistryDigestsOf(*image, name)) tag.add_digests(std::move(digest));
   }
   SWARM_CO_RETURN_IF_ERROR(co_await AddEngineNetworks(link_, request, &out));

@@ -33,6 +33,18 @@ api::Image ToImage(const images::ImageInfo& info) {
   // too large.
   out.mutable_volumes()->Assign(info.volumes.begin(), info.volumes.end());
   if (out.ByteSizeLong() > kMaxImageBytes * 3 / 4) out.clear_volumes();
+  api::ImageDefaults& defaults = *out.mutable_defaults();
+  defaults.set_platform(info.platform);
+  defaults.set_has_health_check(info.has_health_check);
+  defaults.mutable_exposed_ports()->Assign(info.exposed_ports.begin(), info.exposed_ports.end());
+  if (out.ByteSizeLong() > kMaxImageBytes * 7 / 8) defaults.clear_exposed_ports();
+  defaults.mutable_entrypoint()->Assign(info.entrypoint.begin(), info.entrypoint.end());
+  defaults.mutable_command()->Assign(info.cmd.begin(), info.cmd.end());
+  if (out.ByteSizeLong() > kMaxImageBytes * 7 / 8) {
+    defaults.clear_entrypoint();
+    defaults.clear_command();
+  }
+  if (out.ByteSizeLong() > kMaxImageBytes) out.clear_defaults();
   return out;
 }
 

@@ -220,7 +220,14 @@ ImageInfo Catalog::Describe(const Entry& entry, const std::string& full_name, co
   out.named_at = name.named_at;
   out.created = image.configuration.created;
   out.volumes = image.configuration.container.volumes;
-  const auto& labels = image.configuration.container.labels;
+  const ImageConfig& container = image.configuration.container;
+  out.platform = ListedName(image.configuration.platform);
+  out.entrypoint = container.entrypoint;
+  out.cmd = container.cmd;
+  out.exposed_ports = container.exposed_ports;
+  out.has_health_check = container.healthcheck && !container.healthcheck->test().empty() &&
+                         container.healthcheck->test(0) != "NONE";
+  const auto& labels = container.labels;
   if (const auto found = labels.find(kCopyDigestLabel); found != labels.end())
     out.files_digest = Printable(found->second, 80);
   out.last_used = entry.last_used;

@@ -63,6 +63,12 @@ struct ImageInfo {
   std::vector<std::string> kept_platforms;
   // Only a copy of a project's files has this digest of their content: see project_copy.h.
   std::string files_digest = {};
+  // These describe the image for this node's platform, as in ImageConfig.
+  std::string platform = {};
+  std::vector<std::string> entrypoint = {};
+  std::vector<std::string> cmd = {};
+  std::vector<std::string> exposed_ports = {};
+  bool has_health_check = false;
 };
 
 // The image that a name refers to on another node. The fields are as in ImageInfo.
