@@ -44,10 +44,10 @@ bool IsForDeployers(const rpc::Method& method) {
       method.service == "swarmd.v1.Lifecycle" || method.service == "swarmd.v1.Deployments")
     return true;
   if (IsForNodes(method)) return false;
-  for (const char* kind :
-       {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages", "LocalVolume",
-        "Release", "DataPlan", "InspectCopiedVolume", "RestoreLocalVolumes", "RunBackup",
-        "VerifyBackup", "RestoreFromBackup", "ExportBackup", "CancelBackupJobs"}) {
+  for (const char* kind : {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages",
+                           "LocalVolume", "Release", "DataPlan", "InspectCopiedVolume",
+                           "RestoreLocalVolumes", "RunBackup", "VerifyBackup", "RestoreFromBackup",
+                           "ExportBackup", "CancelBackupJobs", "ChangeVariables"}) {
     if (method.short_name.ends_with(kind)) return true;
   }
   return false;
