@@ -40,16 +40,22 @@ std::string NewRunName(const std::string& service) {
   return service.substr(0, 52) + "-run-" + base::FormatHex(std::random_device()() & 0xffffff, 6);
 }
 
-Status ListCopiesOf(Client& client, const pb::Service& service, Replica* replica) {
+bool MountsByName(const pb::ServiceSpec& spec, const std::string& source) {
+  return std::ranges::contains(model::Of(spec).Mounts(), source, &model::Mount::source);
+}
+
+Status ListCopiesOf(Client& client, const pb::Service& service, const pb::ServiceSpec& deployed,
+                    Replica* replica) {
   const auto listed = ListLocalVolumes(client, {});
   if (IsLacking(listed.status())) return Status::Ok();
   SWARM_RETURN_IF_ERROR(listed.status());
   for (const LocalVolume& copy : listed->volumes()) {
     const NodeVolume& volume = copy.volume();
-    // The leader knows nothing of a service that is not deployed, so check its mounts here.
-    const bool mounts_by_name =
-        service.id().empty() &&
-        std::ranges::contains(model::Of(service).Mounts(), volume.name(), &model::Mount::source);
+    // The leader knows only the deployed mounts, so check the others here.
+    const bool mounts_now = MountsByName(service.spec(), volume.name());
+    const bool mounted_before = MountsByName(deployed, volume.name());
+    if (mounted_before && !mounts_now) continue;
+    const bool mounts_by_name = mounts_now && !mounted_before;
     const bool uses = mounts_by_name ||
                       std::ranges::count(copy.services(), service.spec().annotations().name()) > 0;
     if (!uses || copy.state() == LocalVolume::SET_ASIDE) continue;
@@ -108,6 +114,24 @@ bool CanRunOneOff(const pb::ServiceSpec& spec, const pb::Node& node) {
          !FindObstacle(spec, facts);
 }
 
+bool AcceptsTasks(const pb::Node& node) {
+  return node.status().state() == pb::NodeStatus::READY &&
+         node.spec().availability() == pb::NodeSpec::ACTIVE;
+}
+
+// Returns the node that the service's labels name, where its first deployment is going to put it.
+Result<std::optional<pb::Node>> NodeOfLabels(Client& client, const pb::Service& service) {
+  const model::Service wanted = model::Of(service);
+  const std::string hostname(
+      wanted.Get(option::kMachine).value_or(wanted.Value(option::kProjectNode)));
+  if (hostname.empty()) return std::optional<pb::Node>();
+  auto node = FindNode(client, hostname);
+  if (IsUnanswered(node.status())) return node.status();
+  if (!node.ok() || !AcceptsTasks(*node) || !CanRunOneOff(service.spec(), *node))
+    return std::optional<pb::Node>();
+  return std::optional(*std::move(node));
+}
+
 // Returns the node to use if no volume copy decides. Bind mounts and network shares have no copies,
 // but may exist only where the service runs. A service with the label swarm.project-node prefers
 // the node of its Compose project, if that node can run the job.
@@ -128,14 +152,11 @@ Result<std::optional<pb::Node>> NodeOfService(Client& client, const pb::Service&
     auto node = FindNode(client, task.node_id());
     if (IsUnanswered(node.status())) return node.status();
     if (!node.ok() || (!follows_mounts && !CanRunOneOff(service.spec(), *node))) continue;
-    if (node->status().state() == pb::NodeStatus::READY &&
-        node->spec().availability() == pb::NodeSpec::ACTIVE) {
-      return std::optional(*std::move(node));
-    }
+    if (AcceptsTasks(*node)) return std::optional(*std::move(node));
     if (unusable.empty()) unusable = node->description().hostname();
   }
   // With a bind mount, refuse other nodes: their folder of the same name has other data.
-  if (unusable.empty() || !wanted.HasMount(Kind::kFolder)) return std::optional<pb::Node>();
+  if (unusable.empty() || !wanted.HasMount(Kind::kFolder)) return NodeOfLabels(client, service);
   return Status(Code::kFailedPrecondition,
                 "service " + service.spec().annotations().name() + " mounts folders of node " +
                     unusable + ", which does not accept tasks\nhint: see `swarmctl node ls`");
@@ -201,14 +222,16 @@ Status CheckNodeHasVolume(const Replica& replica, const std::string& name) {
 
 }  // namespace
 
-Result<Replica> ChooseReplica(Client& client, const pb::Service& service) {
+Result<Replica> ChooseReplica(Client& client, const pb::Service& service,
+                              const pb::ServiceSpec& deployed) {
   Replica replica;
   replica.slot = HolderOf({}, service).second;
   if (!model::Of(service).IsDisposable()) {
-    SWARM_RETURN_IF_ERROR(ListCopiesOf(client, service, &replica));
+    SWARM_RETURN_IF_ERROR(ListCopiesOf(client, service, deployed, &replica));
   }
   if (replica.copies.empty()) {
     SWARM_ASSIGN_OR_RETURN(replica.node, NodeOfService(client, service));
+    replica.has_data = model::Of(deployed).HasMount(model::Mount::Kind::kFolder);
     return replica;
   }
   // Prefer the service's own data, then a ready node, then the lowest slot, then the largest copy.
@@ -221,6 +244,7 @@ Result<Replica> ChooseReplica(Client& client, const pb::Service& service) {
   if (best.state() == LocalVolume::MISSING)
     return DataUnavailableError(best, "which no longer has it");
   replica.slot = HolderOf(best, service).second;
+  replica.has_data = true;
   SWARM_ASSIGN_OR_RETURN(replica.node, FindNode(client, best.node_id()));
   return replica;
 }

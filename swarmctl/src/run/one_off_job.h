@@ -21,9 +21,12 @@ struct Replica {
   std::vector<LocalVolume> copies;  // of the service's named volumes, on all nodes
   // The paths of the service's anonymous volumes. Only the tasks of their own slots may mount them.
   std::set<std::string> unshared_paths;
+  bool has_data = false;  // whether the node was chosen for the service's volumes or folders
 };
-// Fails if the data's node does not accept tasks, or no longer has the data.
-Result<Replica> ChooseReplica(Client& client, const pb::Service& service);
+// Fails if the data's node does not accept tasks, or no longer has the data. `deployed` is the
+// service as the leader knows it, which may lack mounts or be empty.
+Result<Replica> ChooseReplica(Client& client, const pb::Service& service,
+                              const pb::ServiceSpec& deployed);
 
 // Returns a job with the service's task spec. The job gets no traffic, and automation ignores it.
 Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& replica);

@@ -1,17 +1,21 @@
 #include "run/service_to_run.h"
 
 #include <algorithm>
-#include <map>
+#include <ranges>
 #include <utility>
 
 #include "builder/stack_images.h"
 #include "cli/errors.h"
-#include "convert/fields.h"
 #include "manager/resolve.h"
+#include "model/service.h"
+#include "registry/pinning.h"
+#include "run/dependencies.h"
 #include "stacks/apply.h"
 #include "stacks/copy_calls.h"
+#include "stacks/former_name.h"
 #include "stacks/mount_facts.h"
 #include "stacks/plan.h"
+#include "stacks/progress_output.h"
 #include "stacks/project_label.h"
 #include "stacks/project_mounts.h"
 #include "stacks/short_names.h"
@@ -20,15 +24,54 @@
 namespace swarm::ctl {
 namespace {
 
+convert::StackService& ServiceOfKey(convert::Stack& stack, const std::string& key) {
+  return std::ranges::find(stack.services, key, [](const auto& one) { return one.first; })->second;
+}
+
+Result<Flags> WithFlagValue(Flags flags, const std::string& name, const std::string& value) {
+  flags.Shadow({{name, 0, FlagKind::kString, "", ""}});
+  SWARM_RETURN_IF_ERROR(flags.Imply(name, value));
+  return flags;
+}
+
+// A path is placed for all services that mount it or a part of it. Other paths are of no concern to
+// the run, so they are neither packed nor checked.
+void DropUnrelatedBinds(const std::string& key, convert::Stack* stack) {
+  const auto source_of = [](const convert::StackService& service, const convert::Bind& bind) {
+    return model::Mount(service.spec.task().container().mounts(bind.mount)).source();
+  };
+  const convert::StackService& own = ServiceOfKey(*stack, key);
+  for (auto& [other_key, other] : stack->services) {
+    if (other_key == key) continue;
+    std::erase_if(other.binds, [&](const convert::Bind& theirs) {
+      return theirs.path.empty() || std::ranges::none_of(own.binds, [&](const convert::Bind& ours) {
+               const std::string a = source_of(own, ours);
+               const std::string b = source_of(other, theirs);
+               return !ours.path.empty() && (model::IsWithin(a, b) || model::IsWithin(b, a));
+             });
+    });
+  }
+}
+
+void KeepCopiesOf(const pb::ServiceSpec& spec, MountReport* mounts) {
+  const model::Service service = model::Of(spec);
+  const auto copies = service.MembersOf(option::kCopy);
+  std::erase_if(mounts->uploads, [&copies](const auto& upload) {
+    return !std::ranges::contains(copies | std::views::values, upload.second.reference);
+  });
+  std::erase_if(mounts->deliveries, [&service](const PlannedDelivery& delivery) {
+    return !std::ranges::contains(service.Mounts(), delivery.volume, &model::Mount::source);
+  });
+}
+
 // Reduces the stack to one service and the objects that it uses, so that nothing else is written.
 void KeepOnly(const std::string& key, convert::Stack* stack) {
-  convert::StackService service = std::ranges::find_if(stack->services, [&key](const auto& one) {
-                                    return one.first == key;
-                                  })->second;
+  convert::StackService service = ServiceOfKey(*stack, key);
   const pb::TaskSpec& task = service.spec.task();
   for (const auto& [other_key, other] : stack->services) {
     if (!service.build && other.spec.task().container().image() == task.container().image())
       service.build = other.build;
+    if (other_key != key) stack->left_out.emplace(other.spec.annotations().name());
   }
   std::erase_if(stack->networks, [&task](const auto& network) {
     return std::ranges::count(task.networks(), network.second.spec.annotations().name(),
@@ -47,90 +90,190 @@ void KeepOnly(const std::string& key, convert::Stack* stack) {
   stack->services = {{key, std::move(service)}};
 }
 
-// Runs the steps of a deployment, but stops before the service is written.
-Result<pb::Service> PrepareService(Invocation& run, const compose::Project& project,
-                                   const pb::ListServicesResponse& stored) {
-  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ConvertProject(run, project));
-  KeepOnly(project.service, &stack);
-  SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, stack));
-  MountReport mounts = PlaceMounts(facts, &stack);
-  CheckDeliveries(run, facts, &mounts);
-  for (const std::string& warning : mounts.warnings) run.Warn(warning);
-  if (!mounts.errors.empty()) return Bad(Escaped(mounts.errors.front()));
-  for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
-  SWARM_RETURN_IF_ERROR(LabelProjectNode(run, facts, stored, &stack));
-  SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
-  SWARM_RETURN_IF_ERROR(images.Build());
-  SWARM_ASSIGN_OR_RETURN(const auto state, ReadClusterState(run.client, stack));
-  Plan plan = MakePlan(stack, state, false, run.now);
-  for (const std::string& warning : plan.warnings) run.Warn(warning);
-  if (plan.errors.empty()) plan.errors = plan.obstacles;
-  if (!plan.errors.empty()) return Bad(Escaped(plan.errors.front()));
-  SWARM_RETURN_IF_ERROR(LoadCopies(run, mounts));
-  SWARM_RETURN_IF_ERROR(WriteObjects(run, &plan));
-  pb::Service service;
-  *service.mutable_spec() = plan.services.front().spec;
-  return service;
-}
+// The steps of a deployment for one service, up to where the service would be written.
+class RunPreparation {
+ public:
+  RunPreparation(Invocation& run, convert::Stack stack, std::string key)
+      : run_(run), stack_(std::move(stack)), key_(std::move(key)) {}
 
-Result<pb::Service> ServiceOfProject(Invocation& run, const compose::Project& project) {
-  SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, project.name));
-  // Refuse, because the stack may run under another name, and the command would find empty volumes.
-  if (stored.services().empty()) {
-    return Status(Code::kNotFound, "no stack is named " + Escaped(project.name) +
-                                       "; deploy it first, or add --stack with its name");
+  Result<ServiceToRun> Run() {
+    SWARM_ASSIGN_OR_RETURN(stored_, ServicesOf(run_.client, stack_.name));
+    const pb::EndpointSpec endpoint = wanted().spec.endpoint();
+    SWARM_RETURN_IF_ERROR(AdaptMounts());
+    SWARM_RETURN_IF_ERROR(ProvideImage());
+    ServiceToRun out{.service = {}, .deployed = {}, .volumes = stack_.volumes};
+    SWARM_ASSIGN_OR_RETURN(*out.service.mutable_spec(), ProvideObjects());
+    *out.service.mutable_spec()->mutable_endpoint() = endpoint;
+    const auto old =
+        std::ranges::find(stored_.services(), NameOf(out.service), &NameOf<pb::Service>);
+    if (old != stored_.services().end()) {
+      out.service.set_id(old->id());
+      out.deployed = old->spec();
+    }
+    return out;
   }
-  std::map<std::string, const pb::Service*> deployed;
-  for (const pb::Service& service : stored.services()) deployed[NameOf(service)] = &service;
-  const std::string name = convert::ServiceName(project.name, project.service);
-  if (deployed.contains(name)) return *deployed.at(name);
-  for (const config::Entry& need :
-       convert::Fields(project.root)["services"][project.service]["depends_on"].entries()) {
-    if (!deployed.contains(convert::ServiceName(project.name, need.key)))
-      run.Warn("service " + name + " depends on " + need.key +
-               ", which is not deployed, and `run` does not start it");
+
+ private:
+  convert::StackService& wanted() { return ServiceOfKey(stack_, key_); }
+  bool is_dry() const { return run_.flags.Bool("dry-run"); }
+
+  Status AdaptMounts() {
+    SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run_, stack_));
+    DropUnrelatedBinds(key_, &stack_);
+    mounts_ = PlaceMounts(facts, &stack_);
+    KeepCopiesOf(wanted().spec, &mounts_);
+    CheckDeliveries(run_, facts, &mounts_);
+    for (const std::string& warning : mounts_.warnings) run_.Warn(warning);
+    if (!mounts_.errors.empty()) return Bad(Escaped(mounts_.errors.front()));
+    if (std::ranges::none_of(stored_.services(), [this](const pb::Service& one) {
+          return NameOf(one) == wanted().spec.annotations().name();
+        })) {
+      for (const std::string& choice : mounts_.choices) run_.err += Escaped(choice) + "\n";
+    }
+    NoteSharedFiles();
+    SWARM_RETURN_IF_ERROR(LabelProjectNode(run_, facts, stored_, &stack_));
+    KeepOnly(key_, &stack_);
+    return Status::Ok();
   }
-  // Send the deployment's output to standard error: standard output belongs to the user's command.
-  Environment environment = run.environment;
-  environment.show = [&run](std::string_view out, std::string_view err) {
-    run.err.AppendRaw(err);
-    run.err.AppendRaw(out);
-    run.Flush();
-  };
-  Invocation preparation(run.client, environment, run.flags, {});
-  auto service = PrepareService(preparation, project, stored);
-  preparation.Flush();
-  return service;
+
+  // The command needs the changed files and the data, and these are in one volume.
+  void NoteSharedFiles() {
+    for (const PlannedDelivery& delivery : mounts_.deliveries) {
+      const auto shares = [&delivery](const pb::Service& one) {
+        const model::Service other = model::Of(one);
+        return !other.IsJob() && !other.IsStopped() &&
+               std::ranges::contains(other.Mounts(), delivery.volume, &model::Mount::source);
+      };
+      if (!delivery.is_new || std::ranges::none_of(stored_.services(), shares)) continue;
+      run_.err += "Note: the running tasks see the changed files of " + Escaped(delivery.path) +
+                  " until the command ends\n";
+    }
+  }
+
+  // The job has the image of the deployed service if both name the same tag. Any other image must
+  // be named by its digest, so that the tag keeps its meaning for the deployed services.
+  Status ProvideImage() {
+    convert::PullPolicy& policy = wanted().pull;
+    if (policy.kind == convert::PullPolicy::kUnset) policy.kind = convert::PullPolicy::kMissing;
+    const bool pulls = run_.flags.Given("pull") ? run_.flags.String("pull") == "always"
+                                                : policy.kind == convert::PullPolicy::kAlways;
+    Flags flags = run_.flags;
+    if (pulls) {
+      SWARM_ASSIGN_OR_RETURN(flags, WithFlagValue(flags, "resolve-image", "always"));
+    }
+    ProgressOutput output(run_, std::move(flags));
+    const ClusterTags tags = ClusterTags::Read(output.run(), stack_);
+    SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(output.run(), &stack_, stored_, tags));
+    if (!is_dry()) SWARM_RETURN_IF_ERROR(images.Build());
+    std::string& image = *wanted().spec.mutable_task()->mutable_container()->mutable_image();
+    if (wanted().renewal && !image.contains('@')) {
+      const std::string digest = tags.LoadedDigest(TaggedName(image));
+      if (!digest.empty()) image += "@" + digest;
+    }
+    return Status::Ok();
+  }
+
+  // Returns the specification with the IDs of the objects.
+  Result<pb::ServiceSpec> ProvideObjects() {
+    SWARM_ASSIGN_OR_RETURN(const auto state, ReadClusterState(run_.client, stack_));
+    Plan plan = MakePlan(stack_, state, false, run_.now);
+    if (plan.errors.empty()) plan.errors = plan.obstacles;
+    if (!plan.errors.empty()) return Bad(Escaped(plan.errors.front()));
+    if (!is_dry()) {
+      SWARM_RETURN_IF_ERROR(LoadCopies(run_, mounts_));
+      SWARM_RETURN_IF_ERROR(WriteObjects(run_, &plan));
+    }
+    return std::ranges::find(plan.services, key_, &ServiceStep::key)->spec;
+  }
+
+  Invocation& run_;
+  convert::Stack stack_;
+  const std::string key_;
+  pb::ListServicesResponse stored_;
+  MountReport mounts_;
+};
+
+// Returns nothing if there are no files here, and none were named.
+Result<std::optional<compose::Project>> ReadProjectFor(compose::Sources sources,
+                                                       const std::string& name) {
+  sources.service = name;
+  auto project = compose::ReadProject(sources);
+  if (project.ok()) return std::optional(*std::move(project));
+  if (project.status().code() == Code::kNotFound) return std::optional<compose::Project>();
+  return Bad(Escaped("cannot look for service " + name +
+                     " in the Compose files: " + project.status().message()));
 }
 
 }  // namespace
 
-std::vector<FlagSpec> ServiceToRunFlags() {
-  std::vector<FlagSpec> out = ComposeFileFlags();
-  out.push_back({"stack", 0, FlagKind::kString, "",
-                 "The stack of the Compose files, if it was deployed under another name"});
-  for (FlagSpec& flag : out) flag.group = "For a service that is not deployed";
-  return out;
-}
-
-Result<pb::Service> FindServiceToRun(Invocation& run, const std::string& name) {
+Result<RunSource> FindRunSource(Invocation& run, const std::string& name) {
   const bool names_files = std::ranges::any_of(
-      ServiceToRunFlags(), [&run](const FlagSpec& flag) { return run.flags.Given(flag.name); });
-  auto found = FindService(run.client, name);
-  if (!names_files && found.status().code() != Code::kNotFound) return found;
+      ComposeFileFlags(), [&run](const FlagSpec& flag) { return run.flags.Given(flag.name); });
   compose::Sources sources = SourcesOf(run);
   sources.name = run.flags.String("stack");
-  sources.service = name;
-  const auto project = compose::ReadProject(sources);
-  if (!project.ok() && (names_files || project.status().code() != Code::kNotFound))
-    return Bad(Escaped("cannot look for service " + name +
-                       " in the Compose files: " + project.status().message()));
-  if (project.ok() && !project->service.empty()) return ServiceOfProject(run, *project);
+  const auto found = FindService(run.client, name);
+  if (IsUnanswered(found.status())) return found.status();
+  // The folder is of no concern to a service of another stack.
+  if (found.ok() && NameOf(*found) == name && !names_files) {
+    const auto here = compose::ReadProjectName(sources);
+    if (!here.ok() || *here != model::StackOf(*found)) return RunSource{{}, *found};
+  }
+  SWARM_ASSIGN_OR_RETURN(auto project, ReadProjectFor(sources, name));
+  if (project && !project->service.empty()) return RunSource{std::move(project), {}};
   if (names_files)
     return Status(Code::kNotFound, "the Compose files have no service " + Escaped(name));
-  SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run, name));
-  if (of_stack) return *of_stack;
-  return found;
+  if (!sources.name.empty()) return FindRunSourceByKey(run, name);
+  if (found.ok()) return RunSource{{}, *found};
+  if (found.status().code() != Code::kNotFound) return found.status();
+  SWARM_ASSIGN_OR_RETURN(auto of_stack, FindServiceByShortName(run, name));
+  if (!of_stack) return found.status();
+  // An alias, such as a `container_name`, may stand for a service of these files.
+  if (project && model::StackOf(*of_stack) == project->name && NameOf(*of_stack) != name)
+    return FindRunSource(run, NameOf(*of_stack));
+  return RunSource{{}, std::move(of_stack)};
+}
+
+Result<RunSource> FindRunSourceByKey(Invocation& run, const std::string& key) {
+  compose::Sources sources = SourcesOf(run);
+  if (run.flags.Given("stack")) sources.name = run.flags.String("stack");
+  SWARM_ASSIGN_OR_RETURN(auto project, ReadProjectFor(sources, key));
+  const Status unknown(Code::kNotFound, "no such service: " + Escaped(key));
+  if (project && project->service != key) return unknown;
+  if (project) return RunSource{std::move(project), {}};
+  const std::string stack = sources.name.empty()
+                                ? sources.environment("COMPOSE_PROJECT_NAME").value_or("")
+                                : sources.name;
+  if (stack.empty()) {
+    return Status(
+        Code::kNotFound,
+        "no configuration file provided: not found\n"
+        "hint: go to the project's folder, or name its file with -f or the project with -p");
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack));
+  const auto found =
+      std::ranges::find(stored.services(), convert::ServiceName(stack, key), &NameOf<pb::Service>);
+  if (found == stored.services().end()) return unknown;
+  return RunSource{{}, *found};
+}
+
+Result<ServiceToRun> PrepareServiceToRun(Invocation& run, const RunSource& source) {
+  if (source.deployed) return ServiceToRun{*source.deployed, source.deployed->spec(), {}};
+  const compose::Project& project = source.project.value();
+  Flags flags = run.flags;
+  if (flags.Bool("quiet")) {
+    SWARM_ASSIGN_OR_RETURN(flags, WithFlagValue(flags, "progress", "quiet"));
+  }
+  // Standard output belongs to the user's command.
+  ProgressOutput output(run, std::move(flags));
+  Invocation& preparation = output.run();
+  SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ConvertProject(preparation, project));
+  // The check takes an argument for the name of the stack.
+  const bool names_stack = run.flags.Given("stack") || run.flags.Given("project-name");
+  Invocation check(run.client, preparation.environment, run.flags,
+                   std::vector(names_stack ? 1 : 0, project.name));
+  SWARM_RETURN_IF_ERROR(CheckFormerName(check, project.naming, &stack));
+  SWARM_RETURN_IF_ERROR(StartDependencies(preparation, stack, project.service));
+  return RunPreparation(preparation, std::move(stack), project.service).Run();
 }
 
 }  // namespace swarm::ctl

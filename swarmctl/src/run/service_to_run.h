@@ -1,19 +1,36 @@
-// Finds the service of `swarmctl run` in the cluster, or in the Compose files of the current
-// folder.
+// Finds the service of `swarmctl run` in the project's Compose files, or else in the cluster.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "cli/command.h"
+#include "compose/project.h"
+#include "convert/stack.h"
 
 namespace swarm::ctl {
 
-// The flags that FindServiceToRun reads.
-std::vector<FlagSpec> ServiceToRunFlags();
+struct ServiceToRun {
+  // If it comes from the files, it has their specification, and an ID only if it is deployed.
+  pb::Service service;
+  pb::ServiceSpec deployed;                             // empty if it is not deployed
+  std::map<std::string, convert::StackVolume> volumes;  // the project's, by their keys
+};
 
-// A service that exists only in the files, for example in an inactive profile, is returned without
-// an ID. Its image is built, and its missing networks, secrets and configs are added to its stack.
-Result<pb::Service> FindServiceToRun(Invocation& run, const std::string& name);
+// One of the two is set. The project's `service` is the service's key.
+struct RunSource {
+  std::optional<compose::Project> project;
+  std::optional<pb::Service> deployed;
+};
+
+// `name` is a key in the files, or any name of a deployed service. It changes nothing.
+Result<RunSource> FindRunSource(Invocation& run, const std::string& name);
+// The same for `compose run`, which takes only keys.
+Result<RunSource> FindRunSourceByKey(Invocation& run, const std::string& key);
+
+// For a service of the files, this starts its dependencies, builds its image, and adds its missing
+// networks, secrets and configs to the stack. The deployed service stays as it is.
+Result<ServiceToRun> PrepareServiceToRun(Invocation& run, const RunSource& source);
 
 }  // namespace swarm::ctl

@@ -1,16 +1,22 @@
+#include "streams/copy_command.h"
+
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
+#include <cstdio>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "cli/registration.h"
-#include "streams/copy_plan.h"
+#include "output/meter.h"
 #include "streams/tar_files.h"
 #include "streams/task_call.h"
+#include "streams/task_choice.h"
 #include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::ctl {
@@ -21,14 +27,36 @@ using RemoteInfo = StreamResponse::PathInfo;
 struct CopyEnd {
   std::string path;
   PathKind kind = PathKind::kAbsent;
+  std::uint64_t size = 0;  // of a file in a task
 };
 
-// One run of the command.
+// An estimate: files that cannot be read count as empty.
+std::uint64_t SizeOfLocalFiles(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const auto size_of = [](const fs::directory_entry& file) -> std::uint64_t {
+    std::error_code unread;
+    const std::uint64_t size = file.is_symlink(unread) ? 0 : file.file_size(unread);
+    return unread ? 0 : size;
+  };
+  std::uint64_t total = size_of(fs::directory_entry(path, error));
+  for (fs::recursive_directory_iterator it(path, error), end; !error && it != end;
+       it.increment(error))
+    total += size_of(*it);
+  return total;
+}
+
+// The copy to or from one task.
 class Copy {
  public:
   Copy(Invocation& run, std::string task_id) : run_(run), task_id_(std::move(task_id)) {}
 
-  Status Upload(const std::string& source, const std::string& destination) {
+  bool is_interrupted() const { return is_interrupted_; }
+
+  // `input` has the archive if the source is "-".
+  Status Upload(const CopyRequest& request, int input) {
+    const std::string& source = request.source.path;
+    const std::string& destination = request.destination.path;
     SWARM_ASSIGN_OR_RETURN(const CopyEnd to, StatRemote(destination, true));
     CopyEnd from;
     CopyPlan plan{to.path, ""};
@@ -44,17 +72,20 @@ class Copy {
     }
     StreamRequest first = FirstRequest();
     first.mutable_copy_in()->set_path(plan.folder);
+    first.mutable_copy_in()->set_to_task_user(run_.flags.Bool("archive"));
     SWARM_ASSIGN_OR_RETURN(
         const auto call,
         TaskCall::Open(run_.client, swarmd::v1::TaskStreams::kCopyIn, std::move(first)));
     const auto send = [&] {
-      if (source == "-") return call->SendFrom(STDIN_FILENO);
+      if (source == "-") return call->SendFrom(input);
       const auto write = [&](std::string_view block) { return call->SendData(block); };
-      Status packed = PackFiles(from.path, plan.name, write, Skipped());
+      Status packed = PackFiles(from.path, plan.name, write, Skipped(), request.keeps_owners);
       if (packed.ok()) call->SendEnd();
       return packed;
     };
-    return call->Exchange(send, [](const StreamResponse&) { return Status::Ok(); });
+    return Transfer(
+        *call, source, [&] { return source == "-" ? 0 : SizeOfLocalFiles(from.path); },
+        [&] { return call->Exchange(send, [](const StreamResponse&) { return Status::Ok(); }); });
   }
 
   Status Download(const std::string& source, const std::string& destination) {
@@ -62,7 +93,7 @@ class Copy {
     if (from.kind == PathKind::kAbsent) {
       return {Code::kNotFound, source + " does not exist in task " + task_id_};
     }
-    if (destination == "-") return DownloadArchive(from.path);
+    if (destination == "-") return DownloadArchive(from);
     if (from.kind == PathKind::kOther) return NotFileOrFolderError(source);
     // Refuse a link as the destination. An earlier copy from a task may have created it, so the
     // task could choose which local file is overwritten.
@@ -85,11 +116,39 @@ class Copy {
         return SystemError("cannot create " + plan.folder);
       }
     }
+    return Transfer(
+        *call, source, [&from] { return from.size; }, [&] { return Unpack(*call, plan); });
+  }
+
+ private:
+  // Runs `work`, which uses the call, and meanwhile shows the progress and looks for Ctrl-C.
+  Status Transfer(TaskCall& call, const std::string& source,
+                  const std::function<std::uint64_t()>& measure,
+                  const std::function<Status()>& work) {
+    Meter meter(run_, "Copying " + Escaped(source));
+    std::optional<std::uint64_t> total;
+    const auto look_for_interrupt = [&] {
+      is_interrupted_ = !run_.environment.pause(Duration::zero());
+      if (is_interrupted_) call.Cancel();
+    };
+    look_for_interrupt();
+    Status status = Attend(work, [&] {
+      look_for_interrupt();
+      if (!total) total = measure();
+      meter.Bytes(call.bytes(), *total);
+    });
+    meter.Erase();
+    for (const std::string& path : skipped_)
+      run_.Warn(path + " is left out: it is a device, a socket or a named pipe");
+    return status;
+  }
+
+  Status Unpack(TaskCall& call, const CopyPlan& plan) {
     std::shared_ptr<const StreamResponse> last;
     bool ended = false;
     const auto read = [&]() -> Result<std::string_view> {
       while (!ended) {
-        SWARM_ASSIGN_OR_RETURN(last, call->Next());
+        SWARM_ASSIGN_OR_RETURN(last, call.Next());
         ended = last == nullptr;
         if (last && !last->data().empty()) return std::string_view(last->data());
       }
@@ -101,7 +160,6 @@ class Copy {
     return Status::Ok();
   }
 
- private:
   static Status NotFileOrFolderError(const std::string& path) {
     return {Code::kFailedPrecondition,
             "cannot copy " + path + ": it is neither a file nor a folder"};
@@ -114,10 +172,7 @@ class Copy {
   }
 
   SkippedFile Skipped() {
-    return [this](const std::string& path) {
-      run_.Warn(path + " is left out: it is a device, a socket or a named pipe");
-      run_.Flush();
-    };
+    return [this](const std::string& path) { skipped_.push_back(path); };
   }
 
   Result<std::unique_ptr<TaskCall>> OpenDownload(const std::string& path) {
@@ -126,18 +181,21 @@ class Copy {
     return TaskCall::Open(run_.client, swarmd::v1::TaskStreams::kCopyOut, std::move(first));
   }
 
-  Status DownloadArchive(const std::string& path) {
+  Status DownloadArchive(const CopyEnd& from) {
     if (isatty(STDOUT_FILENO) != 0) {
       return {Code::kInvalidArgument,
               "a tar archive is not written to a terminal\n"
               "hint: redirect the output, or name a file or a folder"};
     }
-    SWARM_ASSIGN_OR_RETURN(const auto call, OpenDownload(path));
-    return call->Exchange(Status::Ok, [](const StreamResponse& response) {
+    SWARM_ASSIGN_OR_RETURN(const auto call, OpenDownload(from.path));
+    const auto write = [](const StreamResponse& response) {
       return base::WriteAll(STDOUT_FILENO, response.data())
                  ? Status::Ok()
                  : SystemError("cannot write the archive");
-    });
+    };
+    return Transfer(
+        *call, from.path, [&from] { return from.size; },
+        [&] { return call->Exchange(Status::Ok, write); });
   }
 
   // Asks what kind of file `path` is in the task. With `follow`, a link is resolved once. A link
@@ -156,7 +214,8 @@ class Copy {
     const RemoteInfo& info = (*response)->path_info();
     if (info.kind() == RemoteInfo::LINK && follow) return StatRemote(info.link_target(), false);
     if (info.kind() == RemoteInfo::FOLDER) return CopyEnd{path, PathKind::kFolder};
-    return CopyEnd{path, info.kind() == RemoteInfo::OTHER ? PathKind::kOther : PathKind::kFile};
+    return CopyEnd{path, info.kind() == RemoteInfo::OTHER ? PathKind::kOther : PathKind::kFile,
+                   static_cast<std::uint64_t>(info.size())};
   }
 
   static Result<CopyEnd> StatLocal(const std::string& path, bool follow) {
@@ -179,22 +238,42 @@ class Copy {
 
   Invocation& run_;
   const std::string task_id_;
+  std::vector<std::string> skipped_;
+  bool is_interrupted_ = false;
 };
 
-Status RunCopy(Invocation& run) {
-  if (run.arguments.size() != 2) return run.Misused("name a source and a destination");
-  const CopyArgument source = ParseCopyArgument(run.arguments[0]);
-  const CopyArgument destination = ParseCopyArgument(run.arguments[1]);
-  if (source.task.empty() == destination.task.empty()) {
-    return run.Misused("exactly one of the two paths must be in a task, such as web:/etc/hosts");
+using TemporaryFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+
+// Standard input can be read only once, but each task needs the archive.
+Result<TemporaryFile> SaveInput() {
+  TemporaryFile file(std::tmpfile(), std::fclose);
+  if (!file) return SystemError("cannot create a temporary file");
+  std::string chunk(kStreamChunkBytes, '\0');
+  while (const ssize_t size = read(STDIN_FILENO, chunk.data(), chunk.size())) {
+    if (size < 0) return SystemError("cannot read the input");
+    if (!base::WriteAll(fileno(file.get()), {chunk.data(), static_cast<std::size_t>(size)}))
+      return SystemError("cannot write a temporary file");
   }
-  const bool upload = source.task.empty();
-  const CopyArgument& remote = upload ? destination : source;
-  if (remote.path.empty()) return run.Misused("name a path after \"" + remote.task + ":\"");
-  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run, remote.task));
-  Copy copy(run, task.id());
-  return upload ? copy.Upload(source.path, destination.path)
-                : copy.Download(source.path, destination.path);
+  return file;
+}
+
+std::string StateAfterInterrupt(const CopyRequest& request, std::size_t done, std::size_t tasks) {
+  if (!request.is_upload()) {
+    return request.destination.path == "-" ? "The archive is incomplete."
+                                           : "Files may be missing in " + request.destination.path +
+                                                 ", but none is incomplete.";
+  }
+  const std::string state = "Files may be missing in " + request.destination.task + ":" +
+                            request.destination.path + ", and the last one may be incomplete.";
+  return tasks == 1 ? state
+                    : state + " " + CountText(done, tasks, "tasks") + " have the whole copy.";
+}
+
+Status RunCopy(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const CopyRequest request, CopyRequestOf(run));
+  SWARM_ASSIGN_OR_RETURN(auto tasks, FindTasksToEnter(run, request.remote().task));
+  if (!request.is_upload() || !run.flags.Bool("all")) tasks.resize(1);
+  return CopyFiles(run, request, tasks);
 }
 
 Command CopyCommand() {
@@ -202,11 +281,12 @@ Command CopyCommand() {
                   {},
                   "<source> <destination>",
                   "Copy files and folders to or from a task",
-                  {{"follow-link", 'L', FlagKind::kBool, "",
-                    "If the source is a symbolic link, copy its target"}},
+                  CopyFlags(),
                   {},
                   RunCopy,
                   Completes::kFiles};
+  command.flags.push_back(
+      {"all", 0, FlagKind::kBool, "", "Copy into all running tasks of the service"});
   command.about =
       "Write a path in a task as <task|service>:<path>. If the destination is a folder, the "
       "source\n"
@@ -219,4 +299,51 @@ Command CopyCommand() {
 const RegisteredCommand kCopyCommand(CopyCommand);
 
 }  // namespace
+
+std::vector<FlagSpec> CopyFlags() {
+  return {{"archive", 'a', FlagKind::kBool, "",
+           "Give the copies in a task to the task's user, or else keep their owners"},
+          {"follow-link", 'L', FlagKind::kBool, "",
+           "If the source is a symbolic link, copy its target"},
+          IndexFlag()};
+}
+
+Result<CopyRequest> CopyRequestOf(Invocation& run) {
+  if (run.arguments.size() != 2) return run.Misused("name a source and a destination");
+  CopyRequest request{ParseCopyArgument(run.arguments[0]), ParseCopyArgument(run.arguments[1]),
+                      run.flags.Bool("archive")};
+  if (request.source.task.empty() == request.destination.task.empty()) {
+    return run.Misused("exactly one of the two paths must be in a task, such as web:/etc/hosts");
+  }
+  if (request.remote().path.empty())
+    return run.Misused("name a path after \"" + request.remote().task + ":\"");
+  return request;
+}
+
+Status CopyFiles(Invocation& run, const CopyRequest& request, const std::vector<pb::Task>& tasks,
+                 const CopyReport& report) {
+  const std::string& source = request.source.path;
+  TemporaryFile saved(nullptr, std::fclose);
+  if (request.is_upload() && source == "-" && tasks.size() > 1) {
+    SWARM_ASSIGN_OR_RETURN(saved, SaveInput());
+  }
+  const int input = saved ? fileno(saved.get()) : STDIN_FILENO;
+  for (std::size_t done = 0; done < tasks.size(); ++done) {
+    if (saved) lseek(input, 0, SEEK_SET);
+    if (report) report(tasks[done], false);
+    Copy copy(run, tasks[done].id());
+    Status status = request.is_upload() ? copy.Upload(request, input)
+                                        : copy.Download(source, request.destination.path);
+    if (!status.ok() && copy.is_interrupted()) {
+      run.err += "The copy was interrupted. " +
+                 Escaped(StateAfterInterrupt(request, done, tasks.size())) + "\n";
+      run.exit_code = 128 + SIGINT;
+      break;
+    }
+    if (!status.ok()) return status;
+    if (report) report(tasks[done], true);
+  }
+  return Status::Ok();
+}
+
 }  // namespace swarm::ctl

@@ -21,6 +21,7 @@
 #include "cli/registration.h"
 #include "streams/port_listener.h"
 #include "streams/task_call.h"
+#include "streams/task_choice.h"
 #include "swarmd/v1/task_streams.calls.h"
 
 namespace swarm::ctl {

@@ -14,9 +14,10 @@ namespace swarm::ctl {
 using SkippedFile = std::function<void(const std::string& path)>;
 
 // Packs a file, link or folder under `name`; a folder's contents if `name` is empty. Everything
-// belongs to root. It stops without an error when `write` returns false.
+// belongs to root, unless it `keeps_owners`. It stops without an error when `write` returns false.
 Status PackFiles(const std::string& source, const std::string& name,
-                 const std::function<bool(std::string_view)>& write, const SkippedFile& skipped);
+                 const std::function<bool(std::string_view)>& write, const SkippedFile& skipped,
+                 bool keeps_owners = false);
 
 // Unpacks as the plan says: the archive's top entry gets `plan.name`, unless that is empty. `read`
 // returns the next bytes, which stay valid until its next call, or an empty view at the end.

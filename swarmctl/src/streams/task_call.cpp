@@ -4,50 +4,20 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
+#include <chrono>
+#include <future>
 #include <iterator>
 #include <system_error>
 #include <thread>
-#include <tuple>
 #include <utility>
 
 #include "base/strings.h"
 #include "manager/adapter.h"
-#include "manager/resolve.h"
-#include "stacks/short_names.h"
 #include "swarm/method.h"
-#include "wait/observer.h"
 
 namespace swarm::ctl {
 namespace {
-
-Result<pb::Task> ChooseTask(Client& client, const pb::Service& service) {
-  pb::ListTasksRequest::Filters filters;
-  filters.add_service_ids(service.id());
-  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
-  // Accept STARTING too: a task stays in that state until its health check passes, and the user may
-  // want to debug it then.
-  std::erase_if(tasks, [](const pb::Task& task) {
-    const pb::TaskState state = task.status().state();
-    return task.desired_state() > pb::COMPLETE || (state != pb::RUNNING && state != pb::STARTING);
-  });
-  if (tasks.empty()) {
-    const std::string& name = service.spec().annotations().name();
-    return Status(Code::kFailedPrecondition,
-                  "service " + name +
-                      " has no running task\nhint: see why with `swarmctl service ps " + name +
-                      "`");
-  }
-  const auto nodes = tasks.size() > 1 ? AllNodes(client) : task_counts::Nodes();
-  const auto rank = [&nodes](const pb::Task& task) {
-    return std::tuple(nodes.ok() && nodes->contains(task.node_id()) &&
-                          nodes->at(task.node_id())->status().state() == pb::NodeStatus::DOWN,
-                      task.status().state() != pb::RUNNING, task.slot(), task.node_id());
-  };
-  return *std::min_element(tasks.begin(), tasks.end(),
-                           [&](const pb::Task& a, const pb::Task& b) { return rank(a) < rank(b); });
-}
 
 // Rewords transport errors, which say neither what has ended nor what to do.
 Status ExplainTaskStreamError(const Status& error) {
@@ -61,25 +31,16 @@ Status ExplainTaskStreamError(const Status& error) {
 
 }  // namespace
 
-Result<pb::Task> FindTaskToEnter(Invocation& run, const std::string& text) {
-  Client& client = run.client;
-  const auto service = FindService(client, text);
-  if (service.ok()) return ChooseTask(client, *service);
-  const Code code = service.status().code();
-  if (code == Code::kUnavailable || code == Code::kDeadlineExceeded) return service.status();
-  auto task = FindTask(client, text);
-  if (task.status().code() != Code::kNotFound) return task;
-  if (code != Code::kNotFound) return service.status();
-  SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run, text));
-  if (of_stack) return ChooseTask(client, *of_stack);
-  return Status(Code::kNotFound, "no service or task is named " + text +
-                                     "\nhint: see `swarmctl service ls` and `swarmctl task ls`");
-}
-
 Status SystemError(const std::string& what) {
   const int number = errno;
   return {Code::kFailedPrecondition,
           what + ": " + base::ToLower(std::generic_category().message(number))};
+}
+
+Status Attend(const std::function<Status()>& work, const std::function<void()>& meanwhile) {
+  auto outcome = std::async(std::launch::async, work);
+  while (outcome.wait_for(kAttentionInterval) == std::future_status::timeout) meanwhile();
+  return outcome.get();
 }
 
 Result<std::unique_ptr<TaskCall>> TaskCall::Open(
@@ -99,7 +60,9 @@ Result<std::shared_ptr<const StreamResponse>> TaskCall::Next() {
   const Answers::Message message = answers_.Next();
   if (!message.ok()) return ExplainTaskStreamError(message.status());
   if (!*message) return std::shared_ptr<const StreamResponse>();
-  return (*message)->As<StreamResponse>();
+  SWARM_ASSIGN_OR_RETURN(auto response, (*message)->As<StreamResponse>());
+  bytes_ += response->data().size();
+  return response;
 }
 
 Status TaskCall::Exchange(const std::function<Status()>& send,
@@ -129,6 +92,7 @@ bool TaskCall::Send(StreamRequest request) {
 bool TaskCall::SendData(std::string_view data) {
   StreamRequest request;
   request.set_data(std::string(data));
+  bytes_ += data.size();
   return Send(std::move(request));
 }
 

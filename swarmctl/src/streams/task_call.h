@@ -1,7 +1,10 @@
 // One call of the service TaskStreams. Its two directions are independent, so each has a thread.
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -20,9 +23,11 @@ using StreamResponse = ::swarmd::v1::TaskStreamResponse;
 
 inline constexpr std::size_t kStreamChunkBytes = std::size_t{64} * 1024;
 
-// Returns the task that `text` names. For the name of a service, returns its running task with the
-// lowest slot.
-Result<pb::Task> FindTaskToEnter(Invocation& run, const std::string& text);
+// How often a command that waits looks for Ctrl-C, and shows its progress.
+inline constexpr Duration kAttentionInterval = std::chrono::milliseconds(50);
+
+// Runs `work` on another thread, and calls `meanwhile` repeatedly until it has ended.
+Status Attend(const std::function<Status()>& work, const std::function<void()>& meanwhile);
 
 // Returns the error "<what>: <the text of errno>".
 Status SystemError(const std::string& what);
@@ -56,11 +61,14 @@ class TaskCall {
 
   // [any]
   void Cancel();
+  // [any] The data that has passed, in both directions.
+  std::uint64_t bytes() const { return bytes_; }
 
  private:
   const std::shared_ptr<ClientStream> stream_;
   Answers answers_;
   const base::Fd cancelled_;  // an eventfd
+  std::atomic<std::uint64_t> bytes_ = 0;
 };
 
 }  // namespace swarm::ctl

@@ -290,7 +290,7 @@ services:
 volumes: {data: {}}
 secrets: {key: {file: key}}
 )");
-  EXPECT_THAT(InFolder({"run", "tool", "true"}).err, HasSubstr("no stack is named s"));
+  EXPECT_EQ(Good(InFolder({"run", "tool", "cat", "/note"})), "file\n");
   manager().GoodCtl(Deploy());
   EXPECT_EQ(manager().GoodCtl({"exec", "db", "sh", "-c", "cat /data/row"}), "row\n");
   EXPECT_EQ(manager().GoodCtl({"run", "db", "sh", "-c", "cat /data/row"}), "row\n");

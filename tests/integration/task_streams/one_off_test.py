@@ -104,10 +104,10 @@ class OneOffTest(NamespaceCluster):
 
     def try_pipes(self, service):
         data = random.Random(1).randbytes(20 << 20)
-        done = self.attempt("run", "-i", service, "cat", data=data)
+        done = self.attempt("run", service, "cat", data=data)
         self.assertEqual((done.returncode, sha256(done.stdout).digest()), (0, sha256(data).digest()))
-        self.assertEqual(self.ctl("run", service, "cat", data=b"not asked for"), "")
-        self.ctl("run", "-i", service, "true", data=data)
+        self.assertEqual(self.ctl("run", "--interactive=false", service, "cat", data=b"not asked for"), "")
+        self.ctl("run", service, "true", data=data)
         # The job is removed before this client has read its output.
         late = self.background(service, "head -c 600000 /dev/zero; exit 9")
         until(lambda: not self.jobs(service))
@@ -117,7 +117,7 @@ class OneOffTest(NamespaceCluster):
         pid, terminal = pty.fork()
         if pid == 0:
             fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack("4H", 31, 101, 0, 0))
-            os.execv(BIN / "swarmctl", self.words("run", "-it", service, "sh"))
+            os.execv(BIN / "swarmctl", self.words("run", service, "sh"))
         for keys, answer in [(b"", b"# "), (b"stty size\r", b"31 101"),
                              (b"sh -c 'expr 6 \\* 7; cat'\r", b"42"), (b"\x03", b"# ")]:
             os.write(terminal, keys)
@@ -130,7 +130,7 @@ class OneOffTest(NamespaceCluster):
         os.close(terminal)
 
     def try_interrupt(self, service):
-        client = self.background(service, "trap 'echo stopped; exit 3' TERM; echo ready; sleep 700 & wait")
+        client = self.background(service, "trap 'echo stopped; exit 3' INT; echo ready; sleep 700 & wait")
         client.stdout.readline()
         [job] = self.jobs(service)
         self.assertNotRegex(json.dumps(job), r'traefik|"ports": \[\{|"aliases": \["')
@@ -141,8 +141,18 @@ class OneOffTest(NamespaceCluster):
         self.assertEqual(self.jobs(service), [])
         until(lambda: re.search(f"CreateService.*{name}", self.ctl("audit")))
 
+    def try_detached(self, service):
+        self.ctl("exec", "-d", service, "--", "/busybox", "sh", "-c",
+                 "head -c 9000000 /dev/zero; echo late > /data/late")
+        until(lambda: self.attempt("exec", service, "/busybox", "cat", "/data/late").stdout == b"late\n")
+        self.assertIn("absent", self.ctl("exec", "-d", service, "absent", code=255))
+        job = self.ctl("run", "-d", service, "--", "sh", "-c", "echo begun; sleep 705").strip()
+        until(lambda: runs("sleep 705") and self.ctl("service", "logs", "--raw", job) == "begun\n")
+        self.ctl("service", "rm", job)
+        until(lambda: not runs("sleep 705"))
+
     def try_killed_client(self, service):
-        client = self.background(service, "sleep 701 & cat; echo complete > /data/row", "-i")
+        client = self.background(service, "sleep 701 & cat; echo complete > /data/row")
         until(lambda: runs("sleep 701"))
         client.kill()
         until(lambda: not runs("sleep 701"))
@@ -214,7 +224,7 @@ class OneOffTest(NamespaceCluster):
                  "--label", "swarm.run-of=gone", "--constraint", "node.hostname==n3", "box:1", "sleep", "704")
         for name, number in WORKERS.items():
             for step in (self.try_settings, self.try_pipes, self.try_terminal, self.try_interrupt,
-                         self.try_killed_client):
+                         self.try_detached, self.try_killed_client):
                 with self.subTest(executor=name, step=step.__name__):
                     self.assertFalse(runs("sleep 704"))
                     step("shop_" + name)
