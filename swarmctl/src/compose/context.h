@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -23,6 +24,10 @@ struct Context {
   variables::Expansion expansion;
   std::vector<std::string> warnings;
   WrittenBinds binds;
+  // As in Sources and Project.
+  bool keeps_variables = false;
+  std::set<std::string> defined_variables;
+  std::set<std::string> relative_paths;
   // By the place of the value that has asked for the variables.
   std::map<std::tuple<std::string, int, int>, variables::Lookups> lookups;
 

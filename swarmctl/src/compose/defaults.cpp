@@ -18,7 +18,7 @@ Result<Node> VariableNode(const std::string& name, const Place& place, const Sco
 }
 
 Status FillInVariables(Node* map, const Scope& scope, Context* context) {
-  if (!map) return Status::Ok();
+  if (!map || context->keeps_variables) return Status::Ok();
   for (Entry& entry : map->entries) {
     if (entry.value.kind != Kind::kNull) continue;
     SWARM_ASSIGN_OR_RETURN(entry.value, VariableNode(entry.key, entry.place, scope, context));
@@ -54,7 +54,7 @@ Status AddServiceDefaults(Node* service, const Scope& scope, Context* context) {
     if (!build->Find("dockerfile_inline")) {
       SetDefault(build, "dockerfile", TextNode("Dockerfile", build->place));
     }
-    if (Node* args = build->Find("args")) {
+    if (Node* args = build->Find("args"); args && !context->keeps_variables) {
       SWARM_RETURN_IF_ERROR(FillInVariables(args, scope, context));
       std::erase_if(args->entries, [](const Entry& arg) { return arg.value.kind == Kind::kNull; });
     }

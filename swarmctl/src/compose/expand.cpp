@@ -37,7 +37,7 @@ Status ApplyTag(Node* node) {
 Status ExpandScalar(Node* node, const Scope& scope, Context* context) {
   // An interpolated value is always a text, even if it looks like a number.
   node->quoted = node->quoted || !ResolvePlain(node->scalar);
-  if (!node->scalar.contains('$')) return Status::Ok();
+  if (context->keeps_variables || !node->scalar.contains('$')) return Status::Ok();
   auto text = variables::Interpolate(node->scalar, scope.lookup, &context->expansion);
   if (!text.ok()) return ErrorAt(node->place, text.status().message());
   context->NoteLookups(node->place);

@@ -128,6 +128,7 @@ Result<variables::Lookup> Files::AddVariables(const variables::Lookup& outside,
         ReadVariables(path.scalar, path.place, variables::EnvFormat::kCompose, outside, &values));
   }
   context_->NoteLookups(kInVariableFiles);
+  for (const auto& [name, value] : values) context_->defined_variables.insert(name);
   return variables::WithFallback(outside, std::move(values));
 }
 

@@ -137,17 +137,33 @@ class LongFormConverter {
       case Shape::kAnything:
         return Status::Ok();
       default:
+        if (KeepsVariable(*node)) return Status::Ok();
         SWARM_RETURN_IF_ERROR(CheckScalar(node, key, what, context_));
         return Path(node, key);
     }
   }
 
  private:
+  // Whether the node, or one of its own values, has a variable that was not replaced.
+  bool KeepsVariable(const Node& node) const {
+    const auto has_one = [](const Entry& entry) { return entry.value.scalar.contains('$'); };
+    return context_->keeps_variables &&
+           (node.scalar.contains('$') || std::ranges::any_of(node.entries, has_one));
+  }
+
+  Status Resolve(Node* path) {
+    if (KeepsVariable(*path)) return Status::Ok();
+    const bool is_relative = !path->scalar.starts_with('/') && !path->scalar.starts_with('~');
+    SWARM_RETURN_IF_ERROR(MakeAbsolute(path, scope_));
+    if (is_relative) context_->relative_paths.insert(path->scalar);
+    return Status::Ok();
+  }
+
   Status Path(Node* node, const Key& key) {
     const bool context = key.path_kind == PathKind::kContext;
     if (key.path_kind == PathKind::kNone || node->kind != Kind::kScalar) return Status::Ok();
     if (context ? IsRemoteContext(node->scalar) : node->scalar.empty()) return Status::Ok();
-    return MakeAbsolute(node, scope_);
+    return Resolve(node);
   }
 
   static Status List(Node* node, const Key& key, const std::string& what) {
@@ -241,8 +257,10 @@ class LongFormConverter {
     std::vector<Node> items;
     items.reserve(node->items.size());
     for (Node& item : node->items) {
-      SWARM_RETURN_IF_ERROR(Item(&item, key, what));
-      if (key.shape == Shape::kPorts) {
+      const bool is_kept = KeepsVariable(item);
+      if (!is_kept || item.kind != Kind::kScalar || !key.short_key.empty())
+        SWARM_RETURN_IF_ERROR(Item(&item, key, what));
+      if (key.shape == Shape::kPorts && !is_kept) {
         SWARM_RETURN_IF_ERROR(AppendPorts(item, &context_->budget, &items));
       } else {
         items.push_back(std::move(item));
@@ -273,7 +291,7 @@ class LongFormConverter {
       if (!bind) return Status::Ok();
       if (ScalarOf(*item, "source").empty()) return ErrorAt(place, "a bind mount needs a source");
       WrittenBind written{ScalarOf(*item, "source"), text};
-      SWARM_RETURN_IF_ERROR(MakeAbsolute(item->Find("source"), scope_));
+      SWARM_RETURN_IF_ERROR(Resolve(item->Find("source")));
       context_->binds.try_emplace({place.ToString(), ScalarOf(*item, "source")},
                                   std::move(written));
       return Status::Ok();
@@ -324,6 +342,7 @@ class LongFormConverter {
 
   // A number, or "soft:hard" as in the flag --ulimit.
   Status Ulimit(Node* node, const Schema& key, const std::string& what) {
+    if (KeepsVariable(*node)) return Status::Ok();
     const std::size_t colon = node->scalar.find(':');
     if (colon == std::string::npos) return CheckScalar(node, *key.Find("soft"), what, context_);
     Node both = EmptyNode(Kind::kMap, node->place);

@@ -11,6 +11,8 @@ namespace swarm::ctl::compose {
 namespace {
 
 std::string Identity(const Node& item, const Key& key) {
+  // An item with a variable that is kept has no long form.
+  if (item.kind == Kind::kScalar && key.merging != Merging::kByPrefix) return Fingerprint(item);
   switch (key.merging) {
     case Merging::kByPort: {
       const std::string address = ScalarOf(item, "host_ip");

@@ -50,9 +50,21 @@ std::map<std::string, std::string> WrittenSourcesOf(const Node& services) {
   return out;
 }
 
+std::map<std::string, std::vector<std::string>> ProfilesOf(const Node& services) {
+  std::map<std::string, std::vector<std::string>> out;
+  for (const Entry& service : services.entries) {
+    const Node* profiles = service.value.Find("profiles");
+    if (profiles == nullptr) continue;
+    for (const Node& name : profiles->items) out[service.key].push_back(name.scalar);
+  }
+  return out;
+}
+
 class ProjectReader {
  public:
-  explicit ProjectReader(const Sources& sources) : sources_(sources), files_(sources, &context_) {}
+  explicit ProjectReader(const Sources& sources) : sources_(sources), files_(sources, &context_) {
+    context_.keeps_variables = sources.keeps_variables;
+  }
 
   // Returns an empty list if no file is named and no file with a default name exists.
   Result<std::vector<std::string>> ChooseFiles() {
@@ -99,18 +111,22 @@ class ProjectReader {
     if (Node* services = project.root.Find("services")) {
       SWARM_RETURN_IF_ERROR(NoteOrigins(*services, paths, &project.origins));
       project.written_sources = WrittenSourcesOf(*services);
+      project.profiles = ProfilesOf(*services);
       project.service = KeyOfNamedService(*services, project.name);
       SWARM_RETURN_IF_ERROR(
           ApplyProfiles(services, ActiveProfiles(*services, project.service), &context_));
       for (Entry& service : services->entries) {
+        if (sources_.keeps_env_files) break;
         SWARM_RETURN_IF_ERROR(ReadValueFiles(&service.value, scope_, &files_, &context_));
       }
     }
-    SWARM_RETURN_IF_ERROR(RefuseUnsupportedKeys(&project.root));
+    if (!sources_.keeps_variables) SWARM_RETURN_IF_ERROR(RefuseUnsupportedKeys(&project.root));
     project.folder = scope_.folder;
     project.lookup = scope_.lookup;
     project.variable_use = VariableUseOf(project.root, context_, has_stored_);
     project.variable_use.unread = unread_;
+    project.defined_variables = std::move(context_.defined_variables);
+    project.relative_paths = std::move(context_.relative_paths);
     project.binds = std::move(context_.binds);
     project.files = files_.paths();
     project.warnings = Warnings();

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,6 +38,10 @@ struct Sources {
   // The absolute folder against which relative `files` are resolved. If empty, the current folder.
   std::string folder;
   variables::Lookup environment;
+  // These two are for a project that is only shown. With the first, variables stay as they are
+  // written, and a value with a variable keeps its form. With the second, `env_file` stays.
+  bool keeps_variables = false;
+  bool keeps_env_files = false;
   // Asks the cluster, once the stack's name is known. May be null.
   std::function<Result<variables::Stored>(const std::string& stack)> stored_variables;
   // An error counts as a missing file if it is kNotFound or has the cause kNoSuchFile.
@@ -95,6 +100,12 @@ struct Project {
   // Looks a variable up in the environment, then among the stored variables, then in .env.
   variables::Lookup lookup;
   VariableUse variable_use;
+  // The variables that the env files define.
+  std::set<std::string> defined_variables;
+  // The absolute paths that the files have written as relative paths.
+  std::set<std::string> relative_paths;
+  // By the service's key, including services of inactive profiles.
+  std::map<std::string, std::vector<std::string>> profiles;
   WrittenBinds binds;
   // The key of a service that mounts it writable, by source. Inactive profiles count too.
   std::map<std::string, std::string> written_sources;
@@ -113,5 +124,7 @@ Result<std::string> ReadProjectName(const Sources& sources);
 
 // Returns a Compose file that reads as the same tree.
 std::string ToYaml(const config::Node& root);
+// Writes the tree as it is. It neither escapes dollars nor shortens mounts.
+std::string ToPlainYaml(const config::Node& root);
 
 }  // namespace swarm::ctl::compose

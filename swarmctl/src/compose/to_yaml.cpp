@@ -1,4 +1,5 @@
 // Writes a project's tree as a Compose file.
+#include <re2/re2.h>
 #include <yaml-cpp/emitter.h>
 
 #include <algorithm>
@@ -13,33 +14,38 @@ namespace {
 
 // YAML parsers read many texts as numbers, dates or booleans, so only simple texts go without
 // quotes. The emitter adds quotes where the syntax needs them.
-void EmitText(const std::string& text, YAML::Emitter* out) {
+void EmitText(const std::string& text, bool plain, YAML::Emitter* out) {
+  // Durations, IPv4 addresses, images of registries at such an address, paths and variables.
+  static const RE2 kAlsoSimple(
+      R"((\d+[hms]+)+|\d+\.\d+\.\d+\.\d+([:/].*)?|\.\.?(/.*)?|\$.*|--?\pL.*)");
   const auto visible = [](char c) { return c >= ' ' && c <= '~'; };
-  const bool simple = (std::isalpha(static_cast<unsigned char>(text[0])) != 0 || text[0] == '/') &&
+  const bool simple = (std::isalpha(static_cast<unsigned char>(text[0])) != 0 || text[0] == '/' ||
+                       (plain && RE2::FullMatch(text, kAlsoSimple))) &&
                       std::ranges::all_of(text, visible) && !ParseBoolean(text).has_value();
   *out << (simple ? YAML::Auto : YAML::DoubleQuoted) << text;
 }
 
-void EmitNode(const Node& node, YAML::Emitter* out) {
+void EmitNode(const Node& node, bool plain, YAML::Emitter* out) {
   switch (node.kind) {
     case Kind::kNull:
       *out << YAML::Null;
       return;
     case Kind::kScalar:
-      if (node.quoted) return EmitText(variables::EscapeDollars(node.scalar), out);
+      if (node.quoted)
+        return EmitText(plain ? node.scalar : variables::EscapeDollars(node.scalar), plain, out);
       *out << node.scalar;
       return;
     case Kind::kList:
       *out << (node.items.empty() ? YAML::Flow : YAML::Block) << YAML::BeginSeq;
-      for (const Node& item : node.items) EmitNode(item, out);
+      for (const Node& item : node.items) EmitNode(item, plain, out);
       *out << YAML::EndSeq;
       return;
     case Kind::kMap:
       *out << (node.entries.empty() ? YAML::Flow : YAML::Block) << YAML::BeginMap;
       for (const Entry& entry : node.entries) {
         // Keys are not interpolated, so their dollars stay single.
-        EmitText(entry.key, &(*out << YAML::Key));
-        EmitNode(entry.value, &(*out << YAML::Value));
+        EmitText(entry.key, plain, &(*out << YAML::Key));
+        EmitNode(entry.value, plain, &(*out << YAML::Value));
       }
       *out << YAML::EndMap;
       return;
@@ -72,7 +78,14 @@ std::string ToYaml(const Node& root) {
     }
   }
   YAML::Emitter out;
-  EmitNode(shown, &out);
+  EmitNode(shown, false, &out);
+  return std::string(out.c_str(), out.size()) + "\n";
+}
+
+std::string ToPlainYaml(const Node& root) {
+  YAML::Emitter out;
+  out.SetNullFormat(YAML::LowerNull);
+  EmitNode(root, true, &out);
   return std::string(out.c_str(), out.size()) + "\n";
 }
 

@@ -143,6 +143,26 @@ Result<std::optional<std::string>> LookUp(const std::string& name, const Lookup&
   return value;
 }
 
+void AddMentions(std::string_view text, std::map<std::string, Mention>* mentions) {
+  // An expression's end is looked for in this much text, so that the work stays linear.
+  constexpr std::size_t kLongestExpression = 4096;
+  for (std::size_t dollar = text.find('$'); dollar != kNotFound; dollar = text.find('$')) {
+    text.remove_prefix(dollar);
+    const bool has_brace = text.starts_with("${");
+    const std::string_view name = LeadingName(text.substr(has_brace ? 2 : 1));
+    const std::size_t end =
+        has_brace ? FindClosingBrace(text.substr(0, kLongestExpression), false) : kNotFound;
+    std::string_view rest = end == kNotFound ? "" : text.substr(2, end - 2).substr(name.size());
+    text.remove_prefix(text.starts_with("$$") ? 2 : 1);
+    if (name.empty()) continue;
+    Mention& mention = (*mentions)[std::string(name)];
+    if (rest.starts_with(':')) rest.remove_prefix(1);
+    if (rest.starts_with('?')) mention.required = true;
+    if (rest.starts_with('-')) mention.default_value = rest.substr(1);
+    if (rest.starts_with('+')) mention.if_set = rest.substr(1);
+  }
+}
+
 std::string EscapeDollars(std::string_view value) {
   std::string out;
   for (const char c : value) out.append(c == '$' ? 2 : 1, c);

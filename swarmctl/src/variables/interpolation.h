@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -48,6 +49,15 @@ Result<std::string> Interpolate(std::string_view text, const Lookup& lookup, Exp
 // Calls `lookup` and counts the value against kMaxExpandedBytes.
 Result<std::optional<std::string>> LookUp(const std::string& name, const Lookup& lookup,
                                           Expansion* expansion);
+
+// What a text says about a variable that it uses.
+struct Mention {
+  bool required = false;      // ${NAME:?error}
+  std::string default_value;  // ${NAME:-default}
+  std::string if_set;         // ${NAME:+other}
+};
+// Adds the variables that the text uses, also inside other expressions. It skips what is malformed.
+void AddMentions(std::string_view text, std::map<std::string, Mention>* mentions);
 
 // Returns the text that Interpolate turns into `value`.
 std::string EscapeDollars(std::string_view value);
