@@ -70,6 +70,13 @@ void TaskRunner::OnProgress(std::string text) {
     return Publish(before);
   }
   if (conditions::ReasonOfMessage(text) == conditions::TaskReason::kStarted) {
+    if (status_.state() == pb::STARTING) {
+      // The container runs, but is not healthy yet. Its process ID tells clients so.
+      const pb::TaskStatus before = status_;
+      if (auto container = controller_->ContainerStatus())
+        *status_.mutable_container() = *std::move(container);
+      return Publish(before);
+    }
     // The executor says that a task which was kept despite its health check has recovered.
     if (conditions::ReasonOfError(status_.err()) != conditions::TaskReason::kUnhealthyButKept)
       return;

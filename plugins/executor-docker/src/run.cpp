@@ -187,6 +187,7 @@ Async<StepResult> Core::AwaitHealth(Handle& handle) {
       co_return StepResult::Ok();
     }
     if (handle.on_running) handle.on_running();
+    handle.Report(conditions::TextOf(conditions::TaskReason::kStarted));
     if (IsExcused(handle, *look.view)) {
       (void)co_await Pause(scope_, kExcusedPoll);
       continue;

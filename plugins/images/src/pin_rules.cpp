@@ -163,7 +163,7 @@ api::ImagePin PinOfStack(const Reader& reader, const pb::Service& service) {
 bool AwaitsRenewal(const pb::Service& service, const api::ImagePins& stored) {
   const model::Service meaning = model::Of(service);
   const std::string_view renewal = meaning.Value(option::kImageRenewal);
-  if (renewal.empty() || meaning.IsOneOff()) return false;
+  if (renewal.empty()) return false;
   if (stored.pins().empty()) return true;
   // A rollback may have brought an earlier label back, and a later restart must not act on it.
   return renewal != stored.pins(0).renewal() &&
@@ -279,7 +279,7 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   api::ImagePins original_pins;
   if (of_rollback || IsRollingBack(service) || is_needed(current)) {
     inherited = FindPin(stored, current);
-  } else if (model::Of(service).IsOneOff()) {
+  } else if (model::Of(service).IsOneOff() && !AwaitsRenewal(service, stored)) {
     inherited = FindOriginalsPin(reader, service.spec(), &original_pins);
   } else if (ran && !service.has_job_status() && ReturnsTo(*ran, service)) {
     inherited = FindPin(stored, ScopeOfVersion(service, *ran));

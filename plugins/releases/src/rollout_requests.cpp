@@ -59,6 +59,19 @@ std::string ReasonFor(const Status& failure) {
                                           : "a write was refused";
 }
 
+// A plan for some of the services says nothing about their dependencies on the others.
+rollout::MigrationNeeds NeedsAfter(const api::ReleasePlan& plan, const api::Release& release) {
+  rollout::MigrationNeeds needs = rollout::DirectNeedsOf(plan);
+  for (auto& [name, direct] : needs) {
+    const auto before = release.migration_needs().find(name);
+    if (before == release.migration_needs().end()) continue;
+    for (const std::string& needed : before->second.names()) {
+      if (std::ranges::contains(plan.spared(), needed)) direct.add_names(needed);
+    }
+  }
+  return needs;
+}
+
 }  // namespace
 
 Status Rollouts::Apply(const CallContext& call, const api::ApplyReleaseRequest& request,
@@ -178,7 +191,7 @@ void Rollouts::Start(Entry& entry, api::StoredRollout record) {
       begin.to_remove().empty() && std::ranges::none_of(plan.steps(), rollout::ChangesService);
   *record.mutable_release() = recorder.Begin(begin, caller.Text(), context_.Now(), is_retry);
   // A rollback's plan has no `depends_on`, so it must not replace the recorded dependencies.
-  if (request.target() == 0) recorder.NoteMigrationNeeds(rollout::DirectNeedsOf(plan));
+  if (request.target() == 0) recorder.NoteMigrationNeeds(NeedsAfter(plan, recorder.newest()));
   recorder.LeaveToRollout();
   entry.record = std::move(record);
   Warn(entry, warnings);

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "cli/examples.h"
+#include "compose_commands/other_verbs.h"
 #include "gotext/gotext.h"
 #include "output/words.h"
 
@@ -132,6 +133,8 @@ std::string UnknownCommandText(const std::vector<const Command*>& path, std::str
            "\nhint: swarmctl reads the logins that `docker login` saves on this machine. "
            "--with-registry-auth passes them on to the nodes";
   }
+  if (const char* advice = AdviceOnComposeVerb(name); advice && path.back()->name == "compose")
+    return "compose " + std::string(name) + " is not supported: " + advice;
   const auto suggest = [&out](const std::vector<std::string>& meant) {
     return meant.empty() ? out : out + "\n\nDid you mean this?\n\t" + Join(meant, "\n\t") + "\n";
   };

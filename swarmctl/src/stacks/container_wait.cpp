@@ -167,7 +167,7 @@ Status AwaitContainers(Invocation& run, const std::string& stack, const Plan& pl
       pacer.Answered();
       SWARM_RETURN_IF_ERROR(LookAtAll(*all, &waits));
       if (waits.empty()) return Status::Ok();
-      meter.Text(waits.begin()->second.line());
+      if (!run.flags.Bool("quiet-pull")) meter.Text(waits.begin()->second.line());
       pacer.Describe(stack, waits.begin()->second.line());
     } else {
       SWARM_RETURN_IF_ERROR(pacer.Tolerate(all.status()));

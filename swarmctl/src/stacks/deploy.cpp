@@ -11,6 +11,7 @@
 #include "builder/stack_images.h"
 #include "image/calls.h"
 #include "kit/caller.h"
+#include "manager/adapter.h"
 #include "manager/label_check.h"
 #include "model/service.h"
 #include "output/words.h"
@@ -74,6 +75,13 @@ Status CheckGrantCovers(Invocation& run, const std::string& stack) {
   return {Code::kPermissionDenied,
           Escaped(absl::StrCat("the grant ", own->grant().name(), " does not cover the stack ",
                                stack, "; it covers only ", Join(patterns, ", ")))};
+}
+
+// A leader that cannot stop services would ignore their label, and start them.
+Status CheckCanStop(Invocation& run) {
+  const auto answer =
+      run.client.Call(swarmd::v1::Lifecycle::kStopService, swarmd::v1::StopServiceRequest());
+  return IsLacking(answer.status()) ? answer.status() : Status::Ok();
 }
 
 Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
@@ -181,6 +189,7 @@ class Deployment {
     SWARM_RETURN_IF_ERROR(AddLabels());
     SWARM_RETURN_IF_ERROR(ApplyScope(options_.scope, &stack_));
     const ClusterTags tags = ClusterTags::Read(run_, stack_);
+    if (!stack_.starts && !tags.listed().has_of_stack()) SWARM_RETURN_IF_ERROR(CheckCanStop(run_));
     SWARM_RETURN_IF_ERROR(FindComposeProject(tags.listed().of_stack()));
     SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run_, &stack_, stored_, tags));
     const PlannedBuilds builds = images.Builds();

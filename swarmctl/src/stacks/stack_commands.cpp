@@ -94,6 +94,7 @@ Status InOneLine(const Status& error) { return error.WithMessage(Escaped(error.m
 Result<convert::Stack> ReadStack(Invocation& run, compose::Sources sources, const char* fallback,
                                  compose::Project* project) {
   if (!run.arguments.empty()) sources.name = run.arguments[0];
+  sources.named_services = run.flags.Strings("service");
   auto read = compose::ReadProject(sources);
   if (read.status().code() == Code::kNotFound) {
     return run.Misused("there is no compose.yaml here; name a file with -c");

@@ -311,6 +311,8 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     // Watch the folder before reading it, so that no change is missed.
     if (!folder_watch_) WatchFolder();
     const std::string state = folder_.Health().state;
+    if (starting && state != "healthy")
+      Report(conditions::TextOf(conditions::TaskReason::kStarted));
     if (state == "unhealthy" && starting && run_settings_.may_start_unhealthy) {
       Report(task_io::WithHealthOutput(
           conditions::TextOf(conditions::TaskReason::kUnhealthySinceStart),
