@@ -51,6 +51,8 @@ class ExamplesTest(guide_pages_test.GuideTest):
         self.run_examples("web, events, service ls, service logs, service history")
         self.run_examples("exec, run, cp, port-forward, secret create, image load, image prune")
         self.run_examples("secret update, stack env set")
+        self.run_examples("compose config, compose build, compose up, compose ps, compose logs, compose cp")
+        self.run_examples("compose exec, compose run, compose restart, compose stop, compose start")
         self.run_examples("service create, service scale, service update")
         self.run_examples("gateway enable, gateway ls, gateway trust, gateway root, gateway logs")
         self.run_examples("stack rollback, stack ls, stats, top, completion bash")
@@ -72,7 +74,7 @@ class ExamplesTest(guide_pages_test.GuideTest):
         until(lambda: self.ctl("node", "ls").count("REACHABLE") == 2)
         self.cut_power(2)
         until(lambda: "DOWN" in self.ctl("node", "ls"))
-        self.run_examples("volume forget, node remove, stack remove")
+        self.run_examples("volume forget, node remove, stack remove, compose down")
 
         self.add_host(5)
         self.variables["m5"] = {"SWARM_SOCKET": "/run/n5.sock"}
