@@ -9,5 +9,5 @@ swarm_add_plugin(orchestrator
 target_link_libraries(orchestrator_lib PRIVATE swarm_automation)
 swarm_add_test(orchestrator_test LABEL unit
   SOURCES tests/enforcer_test.cpp tests/global_test.cpp tests/jobs_test.cpp tests/reaper_test.cpp tests/replicated_test.cpp
-          tests/restart_test.cpp tests/startup_test.cpp tests/task_rules_test.cpp tests/updater_test.cpp
+          tests/restart_test.cpp tests/startup_test.cpp tests/stop_test.cpp tests/task_rules_test.cpp tests/updater_test.cpp
   LINK orchestrator_lib swarm_fakes)

@@ -169,6 +169,21 @@ std::set<std::string> ExternalVolumeNames(const compose::Project& project) {
   return out;
 }
 
+std::set<std::string> UsedVolumeNames(const compose::Project& project) {
+  std::set<std::string> mounted;
+  for (const config::Entry& service : Fields(project.root)["services"].entries()) {
+    for (const config::Node& mount : Fields(service.value)["volumes"].items())
+      mounted.insert(Fields(mount)["source"].text());
+  }
+  std::set<std::string> out;
+  for (const config::Entry& entry : Fields(project.root)["volumes"].entries()) {
+    if (const StackVolume volume = ToVolume(project.name, entry);
+        !volume.external && mounted.contains(entry.key))
+      out.insert(volume.name);
+  }
+  return out;
+}
+
 StackNetwork ToNetwork(const std::string& stack, const std::string& key, const Fields& definition) {
   StackNetwork out;
   out.place = definition.place();

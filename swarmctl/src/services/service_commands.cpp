@@ -389,6 +389,8 @@ Status RestartServices(Invocation& run) {
       }
       pb::TaskSpec& task = *requests.emplace_back(UpdateOf(service)).mutable_spec()->mutable_task();
       task.set_force_update(task.force_update() + 1);
+      option::kStopped.Erase(
+          requests.back().mutable_spec()->mutable_annotations()->mutable_labels());
     }
     SWARM_RETURN_IF_ERROR(UpdateAll(run, requests, ShallWait(run) || &group != &groups.back()));
   }

@@ -66,7 +66,7 @@ std::vector<std::vector<pb::Service>> GroupsToRestart(std::vector<pb::Service> n
                                                       const std::vector<pb::Service>& others) {
   for (std::size_t i = 0; i < named.size(); ++i) {
     for (const pb::Service& other : others) {
-      if (RestartsWith(other, named[i]) &&
+      if (RestartsWith(other, named[i]) && !model::Of(other).IsStopped() &&
           !std::ranges::contains(named, other.id(), &pb::Service::id))
         named.push_back(other);
     }

@@ -21,8 +21,8 @@ void RestartWithDependencies(const convert::StackService& service,
 // Makes `step` replace its service's tasks, unless it does so already. `why` describes the change.
 void GiveNewTasks(const std::string& why, rollout::ServiceStep* step);
 
-// Returns `named` and all services that restart with them, in groups. A service comes in a later
-// group than its dependencies. `others` are the services of their stacks.
+// Returns `named` and all services that restart with them and are not stopped, in groups. A service
+// comes in a later group than its dependencies. `others` are the services of their stacks.
 std::vector<std::vector<pb::Service>> GroupsToRestart(std::vector<pb::Service> named,
                                                       const std::vector<pb::Service>& others);
 

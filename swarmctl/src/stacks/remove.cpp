@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -27,46 +28,64 @@
 namespace swarm::ctl {
 namespace {
 
-// Prints the outcome of one removal. Returns an error only if no manager answered, so that the
-// caller continues with the other objects after any other failure.
-Status ReportRemoval(Invocation& run, const char* kind, const std::string& name, Status status) {
-  if (IsUnanswered(status)) return status;
-  if (status.ok() || status.code() == Code::kNotFound) {
-    run.out += absl::StrCat(kind, " ", Escaped(name), " removed\n");
-    run.Flush();
-  } else {
+using ServiceList = std::vector<pb::Service>;
+
+constexpr std::string_view kStillInUse = "Resource is still in use";
+
+// Sends a removal, and prints its outcome. Returns an error only if no manager answered or the user
+// interrupts, so that the caller continues with the other objects after any other failure.
+Status RemoveObject(Invocation& run, const StackParts& parts, std::string_view kind,
+                    const std::string& name, const std::function<Status()>& remove) {
+  if (parts.on_object) parts.on_object(kind, name, "Removing");
+  Status status = run.flags.Bool("dry-run") ? Status::Ok() : remove();
+  if (IsUnanswered(status) || status.code() == Code::kCancelled) return status;
+  if (!status.ok() && status.code() != Code::kNotFound) {
     run.Complain(std::move(status));
+  } else if (parts.on_object) {
+    parts.on_object(kind, name, "Removed");
+  } else {
+    run.out += absl::StrCat(ToLower(kind), " ", Escaped(name), " removed\n");
+    run.Flush();
   }
   return Status::Ok();
+}
+
+void ReportInUse(const StackParts& parts, std::string_view kind, const std::string& name) {
+  parts.on_object(kind, name, "Removing");
+  parts.on_object(kind, name, kStillInUse);
 }
 
 Status SendRemoveService(Client& client, const pb::Service& service) {
   pb::RemoveServiceRequest request;
   request.set_service_id(service.id());
-  return client.Call(pb::Control::kRemoveService, request).status();
+  const Status status = client.Call(pb::Control::kRemoveService, request).status();
+  return status.code() == Code::kNotFound ? Status::Ok() : status;
 }
 
 // Removes the stack's secrets or configs, and returns how many the stack had.
 template <class Kind>
-Result<int> RemovePayloads(Invocation& run, const std::string& stack) {
+Result<int> RemovePayloads(Invocation& run, const StackParts& parts) {
   SWARM_ASSIGN_OR_RETURN(const auto all, Kind::List(run.client));
   int count = 0;
   for (const auto& object : all) {
-    if (model::StackOf(object) != stack) continue;
+    if (model::StackOf(object) != parts.stack) continue;
     ++count;
-    SWARM_RETURN_IF_ERROR(
-        ReportRemoval(run, Kind::kWord, NameOf(object), Kind::Remove(run.client, object.id())));
+    SWARM_RETURN_IF_ERROR(RemoveObject(run, parts, Kind::kWord, NameOf(object),
+                                       [&] { return Kind::Remove(run.client, object.id()); }));
   }
   return count;
+}
+
+bool UsesNetwork(const pb::Service& service, const pb::Network& network) {
+  return std::ranges::contains(service.spec().task().networks(), network.id(),
+                               &pb::NetworkAttachmentConfig::target);
 }
 
 Status CheckNoServiceUses(Client& client, const pb::Network& network) {
   SWARM_ASSIGN_OR_RETURN(const auto all, AllServices(client));
   std::vector<std::string> users;
   for (const pb::Service& service : all.services()) {
-    for (const auto& use : service.spec().task().networks()) {
-      if (use.target() == network.id()) users.push_back(NameOf(service));
-    }
+    if (UsesNetwork(service, network)) users.push_back(NameOf(service));
   }
   if (users.empty()) return Status::Ok();
   return {
@@ -99,17 +118,16 @@ Status RemoveStackNetwork(Invocation& run, const pb::Network& network) {
 
 // Lists the stack's volumes and folders. Call it while the services still exist, so that the leader
 // learns of their newest folders.
-Result<std::vector<LocalVolume>> DataOfStack(Invocation& run, const std::string& stack,
-                                             const pb::ListServicesResponse& own) {
+Result<std::vector<LocalVolume>> DataOfStack(Invocation& run, const StackParts& parts) {
   ListLocalVolumesRequest request;
-  request.set_refresh(!own.services().empty());
+  request.set_refresh(!parts.services.empty());
   std::vector<LocalVolume> out;
   const auto listed = ListLocalVolumes(run.client, request);
-  if (!listed.ok() && run.flags.Bool("volumes")) return listed.status();
+  if (!listed.ok() && parts.anonymous_volumes) return listed.status();
   // Without --volumes, the list is only for a note to the user, so ignore the error.
   if (!listed.ok()) return out;
   for (const LocalVolume& copy : listed->volumes()) {
-    if (copy.stack() == stack) out.emplace_back(copy).clear_services();
+    if (copy.stack() == parts.stack) out.push_back(copy);
   }
   return out;
 }
@@ -126,10 +144,10 @@ std::string NodeOfBind(Client& client, const pb::Service& service, const std::st
 
 // Returns the folders with written data that are not among `recorded`, the data that the leader
 // knows.
-std::vector<LocalVolume> UnrecordedBinds(Client& client, const pb::ListServicesResponse& own,
+std::vector<LocalVolume> UnrecordedBinds(Client& client, const ServiceList& own,
                                          const std::vector<LocalVolume>& recorded) {
   std::set<std::pair<std::string, std::string>> binds;  // the source, and the node's ID
-  for (const pb::Service& service : own.services()) {
+  for (const pb::Service& service : own) {
     for (const model::Mount& mount : model::Of(service).Mounts()) {
       if (mount.Is(model::Mount::Kind::kFolder) && mount.WritesData())
         binds.emplace(mount.source(), NodeOfBind(client, service, mount.spec().source()));
@@ -148,61 +166,79 @@ std::vector<LocalVolume> UnrecordedBinds(Client& client, const pb::ListServicesR
   return out;
 }
 
-// Waits for the tasks of removed services, but not for a node that does not stop them in time.
-Status AwaitTasks(Invocation& run, const std::vector<const pb::Service*>& removed) {
-  const SteadyTime began = run.environment.steady();
+// Waits for the tasks of a removed service, but not for a node that does not stop them in time.
+Status AwaitTasks(Invocation& run, const pb::Service& service, SteadyTime removed_at) {
   Pacer pacer(run);
-  for (const pb::Service* service : removed) {
-    pacer.Describe(NameOf(*service),
-                   "it is stopping, and the services that it depends on are still running");
-    Observer observer(run.client, run.environment.steady, service->id(), true);
-    for (;;) {
-      SWARM_ASSIGN_OR_RETURN(const Observation* seen, observer.Look());
-      const auto lives = [seen](const TaskPtr& task) {
-        return task->status.state <= pb::RUNNING && !task->node_id.empty() &&
-               !seen->IsOnDownNode(*task);
-      };
-      if (std::ranges::none_of(seen->tasks, lives)) break;
-      if (run.environment.steady() - began > model::StopTimeoutOf(service->spec().task())) {
-        run.Warn("service " + NameOf(*service) +
-                 " has not stopped in time; the services that it depends on are removed anyway");
-        break;
-      }
-      SWARM_RETURN_IF_ERROR(pacer.Rest(kPollInterval, {}));
+  pacer.Describe(NameOf(service),
+                 "it is removed and stopping; run the command again to remove the rest");
+  Observer observer(run.client, run.environment.steady, service.id(), true);
+  for (;;) {
+    SWARM_ASSIGN_OR_RETURN(const Observation* seen, observer.Look());
+    std::optional<Duration> limit;
+    for (const TaskPtr& task : seen->tasks) {
+      if (task->status.state >= pb::ASSIGNED && task->status.state <= pb::RUNNING &&
+          !seen->IsOnDownNode(*task))
+        limit = std::max(limit.value_or(Duration::zero()), model::StopTimeoutOf(*task->spec));
     }
+    if (!limit) return Status::Ok();
+    if (run.environment.steady() - removed_at > *limit) {
+      run.Warn("service " + NameOf(service) + " has not stopped in time; the removal goes on");
+      return Status::Ok();
+    }
+    SWARM_RETURN_IF_ERROR(pacer.Rest(observer.listens() ? kListenInterval : kPollInterval, {}));
   }
+}
+
+Status BeginRemoval(Invocation& run, const StackParts& parts, const pb::Service& service) {
+  if (!parts.on_service) return RemoveService(run, service);
+  if (const Status status = ApplyStopTimeout(run, service); status.code() != Code::kNotFound)
+    SWARM_RETURN_IF_ERROR(status);
+  parts.on_service(service, "Stopping");
+  return run.flags.Bool("dry-run") ? Status::Ok() : SendRemoveService(run.client, service);
+}
+
+Status EndRemoval(Invocation& run, const StackParts& parts, const pb::Service& service,
+                  SteadyTime removed_at) {
+  if (!run.flags.Bool("dry-run")) SWARM_RETURN_IF_ERROR(AwaitTasks(run, service, removed_at));
+  if (!parts.on_service) return Status::Ok();
+  for (const char* word : {"Stopped", "Removing", "Removed"}) parts.on_service(service, word);
   return Status::Ok();
 }
 
-Status RemoveDependantsFirst(Invocation& run, const std::string& stack,
-                             const pb::ListServicesResponse& own) {
+Status RemoveDependantsFirst(Invocation& run, const StackParts& parts) {
+  SWARM_ASSIGN_OR_RETURN(const Dependencies recorded,
+                         RecordedDependencies(run.client, parts.stack));
   base::ServiceDependencies needs;
-  const auto releases = ListReleases(run.client, stack);
-  if (IsUnanswered(releases.status())) return releases.status();
-  if (releases.ok()) {
-    // Read all releases of the stack: if a rollback has brought a service back, only an earlier
-    // release has its dependencies.
-    for (const auto& release : *releases) {
-      for (const auto& [name, direct] : release.migration_needs())
-        needs[name].assign(direct.names().begin(), direct.names().end());
-    }
+  for (const auto& [name, direct] : recorded) {
+    for (const Dependency& needed : direct) needs[name].push_back(needed.name);
   }
   std::vector<const pb::Service*> left;
-  for (const pb::Service& service : own.services()) left.push_back(&service);
+  for (const pb::Service& service : parts.services) left.push_back(&service);
+  // The services whose tasks no other removal waits for.
+  std::vector<std::pair<const pb::Service*, SteadyTime>> awaited_last;
   while (!left.empty()) {
     std::set<std::string> present;
     for (const pb::Service* service : left) present.insert(NameOf(*service));
     const std::set<std::string> needed = base::ServicesStillNeeded(present, needs);
     const auto is_needed = [&](const pb::Service* one) { return needed.contains(NameOf(*one)); };
-    std::vector<const pb::Service*> dependants;
-    for (const pb::Service* service : left) {
-      if (is_needed(service)) continue;
-      SWARM_RETURN_IF_ERROR(RemoveService(run, *service));
-      if (!needs[NameOf(*service)].empty()) dependants.push_back(service);
+    const SteadyTime now = run.environment.steady();
+    const auto free = std::ranges::stable_partition(left, is_needed);
+    const bool is_last_round = free.size() == left.size();
+    for (const pb::Service* service : free)
+      SWARM_RETURN_IF_ERROR(BeginRemoval(run, parts, *service));
+    for (const pb::Service* service : free) {
+      if (is_last_round || needs[NameOf(*service)].empty()) {
+        awaited_last.emplace_back(service, now);
+      } else {
+        SWARM_RETURN_IF_ERROR(EndRemoval(run, parts, *service, now));
+      }
     }
-    std::erase_if(left, std::not_fn(is_needed));
-    if (!left.empty()) SWARM_RETURN_IF_ERROR(AwaitTasks(run, dependants));
+    left.erase(free.begin(), free.end());
   }
+  // Only Compose's commands promise that the tasks have ended.
+  if (!parts.on_service) return Status::Ok();
+  for (const auto& [service, since] : awaited_last)
+    SWARM_RETURN_IF_ERROR(EndRemoval(run, parts, *service, since));
   return Status::Ok();
 }
 
@@ -210,9 +246,9 @@ Status RemoveDependantsFirst(Invocation& run, const std::string& stack,
 // Only a mount tells whether a volume is external, because the volume's own label may be older than
 // that declaration. One such mount protects the volume: a leftover service or a rollback can bring
 // an older declaration back.
-Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const std::string& stack,
-                                              const pb::ListServicesResponse& own,
-                                              std::set<std::string> external) {
+Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const StackParts& parts) {
+  const std::string& stack = parts.stack;
+  std::set<std::string> external = parts.external_volumes;
   const auto collect = [&stack](const pb::ServiceSpec& spec, bool labelled,
                                 std::set<std::string>* names) {
     for (const model::Mount& mount : model::Of(spec).Mounts()) {
@@ -221,8 +257,8 @@ Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const std::string
         names->insert(mount.source());
     }
   };
-  std::set<std::string> declared;
-  for (const pb::Service& service : own.services()) {
+  std::set<std::string> declared = parts.declared_volumes;
+  for (const pb::Service& service : parts.services) {
     collect(service.spec(), true, &declared);
     collect(service.spec(), false, &external);
   }
@@ -246,26 +282,57 @@ Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const std::string
   return declared;
 }
 
+bool IsRemoved(const StackParts& parts, const std::string& service) {
+  return std::ranges::contains(parts.services, service,
+                               [](const pb::Service& one) { return NameOf(one); });
+}
+
 // Moves the volumes that --volumes deletes out of `data`, and returns their names.
-std::set<std::string> TakeOwnVolumes(const std::set<std::string>& declared,
-                                     std::vector<LocalVolume>* data) {
+Result<std::set<std::string>> TakeOwnVolumes(Invocation& run, const StackParts& parts,
+                                             bool is_whole_stack, std::vector<LocalVolume>* data) {
+  std::set<std::string> declared;
+  if (parts.named_volumes) {
+    SWARM_ASSIGN_OR_RETURN(declared, DeclaredVolumes(run, parts));
+  }
+  const auto is_of_removed = [&parts](const LocalVolume::Claim& claim) {
+    return IsRemoved(parts, claim.service());
+  };
   std::set<std::string> names;
   for (const LocalVolume& copy : *data) {
     const NodeVolume& volume = copy.volume();
     if (volume.kind() == NodeVolume::FOLDER) continue;
-    if (volume.kind() == NodeVolume::SLOT || declared.contains(volume.name()))
-      names.insert(volume.name());
+    const bool is_anonymous = volume.kind() == NodeVolume::SLOT && parts.anonymous_volumes &&
+                              (is_whole_stack || std::ranges::any_of(copy.claims(), is_of_removed));
+    if (is_anonymous || declared.contains(volume.name())) names.insert(volume.name());
   }
   std::erase_if(*data,
                 [&](const LocalVolume& copy) { return names.contains(copy.volume().name()); });
   return names;
 }
 
+Status DeleteCopy(Invocation& run, const LocalVolume& copy) {
+  const std::string& name = copy.volume().name();
+  swarmd::v1::LocalVolumeRequest request;
+  request.set_name(name);
+  request.set_node_id(copy.node_id());
+  Status status(Code::kFailedPrecondition,
+                Escaped(absl::StrCat("volume ", name, " was not deleted, because service ",
+                                     Join(copy.services(), ", "), " mounts it")));
+  if (copy.services().empty())
+    status = run.client.Call(swarmd::v1::LocalVolumes::kRemoveLocalVolume, request).status();
+  if (status.ok()) return status;
+  // A second `stack rm --volumes` would find no services and so no volumes. So the hint names a
+  // command for each remaining volume.
+  return status.WithMessage(absl::StrCat(Split(status.message(), '\n').front(),
+                                         "\nhint: when that is resolved, run `swarmctl volume rm ",
+                                         Escaped(name), " --node ", copy.node_id(),
+                                         ConnectionFlags(run.flags), "`"));
+}
+
 // Waits until the tasks of the removed services have stopped, and deletes the volumes.
-Status DeleteVolumes(Invocation& run, const std::string& stack, const pb::ListServicesResponse& own,
-                     const std::set<std::string>& names) {
+Status DeleteVolumes(Invocation& run, const StackParts& parts, const std::set<std::string>& names) {
   Duration longest_stop = model::StopTimeoutOf(pb::TaskSpec());
-  for (const pb::Service& service : own.services())
+  for (const pb::Service& service : parts.services)
     longest_stop = std::max(longest_stop, model::StopTimeoutOf(service.spec().task()));
   const SteadyTime deadline = run.environment.steady() + longest_stop;
   const auto is_stopping = [](const LocalVolume& copy) {
@@ -276,53 +343,54 @@ Status DeleteVolumes(Invocation& run, const std::string& stack, const pb::ListSe
     SWARM_ASSIGN_OR_RETURN(const auto listed, ListLocalVolumes(run.client, {}));
     copies.clear();
     for (const LocalVolume& copy : listed.volumes()) {
-      if (copy.stack() == stack && names.contains(copy.volume().name())) copies.push_back(copy);
+      if (copy.stack() == parts.stack && names.contains(copy.volume().name()))
+        copies.push_back(copy);
     }
     if (std::ranges::none_of(copies, is_stopping)) break;
     if (!run.environment.pause(kPollInterval))
       return {Code::kCancelled, "interrupted before the volumes were deleted"};
   } while (run.environment.steady() < deadline);
+  const auto stays = [&parts](const std::string& service) { return !IsRemoved(parts, service); };
   for (const LocalVolume& copy : copies) {
     const std::string& name = copy.volume().name();
-    swarmd::v1::LocalVolumeRequest request;
-    request.set_name(name);
-    request.set_node_id(copy.node_id());
-    Status status(Code::kFailedPrecondition,
-                  Escaped(absl::StrCat("volume ", name, " was not deleted, because service ",
-                                       Join(copy.services(), ", "), " mounts it")));
-    if (copy.services().empty()) {
-      status = run.client.Call(swarmd::v1::LocalVolumes::kRemoveLocalVolume, request).status();
+    if (parts.on_object && std::ranges::any_of(copy.services(), stays)) {
+      ReportInUse(parts, "Volume", name);
+      continue;
     }
-    // A second `stack rm --volumes` would find no services and so no volumes. So the hint names a
-    // command for each remaining volume.
-    if (!status.ok()) {
-      status = status.WithMessage(
-          absl::StrCat(Split(status.message(), '\n').front(),
-                       "\nhint: when that is resolved, run `swarmctl volume rm ", Escaped(name),
-                       " --node ", copy.node_id(), ConnectionFlags(run.flags), "`"));
-    }
-    SWARM_RETURN_IF_ERROR(ReportRemoval(run, "volume", name, std::move(status)));
+    SWARM_RETURN_IF_ERROR(
+        RemoveObject(run, parts, "Volume", name, [&] { return DeleteCopy(run, copy); }));
   }
   return Status::Ok();
 }
 
-}  // namespace
-
-Status RemoveService(Invocation& run, const pb::Service& service) {
-  Status status = SendRemoveService(run.client, service);
-  if (!status.ok() && status.code() != Code::kNotFound) return status;
-  return ReportRemoval(run, "service", NameOf(service), Status::Ok());
+// Returns how many networks the stack had. `staying` are the services that are not removed.
+Result<int> RemoveNetworks(Invocation& run, const StackParts& parts, const ServiceList& staying) {
+  SWARM_ASSIGN_OR_RETURN(const auto networks,
+                         run.client.Call(pb::Control::kListNetworks, pb::ListNetworksRequest()));
+  int count = 0;
+  for (const pb::Network& network : networks.networks()) {
+    if (model::StackOf(network) != parts.stack) continue;
+    ++count;
+    const auto uses_it = [&network](const pb::Service& one) { return UsesNetwork(one, network); };
+    if (std::ranges::any_of(staying, uses_it)) {
+      ReportInUse(parts, "Network", NameOf(network));
+      continue;
+    }
+    SWARM_RETURN_IF_ERROR(RemoveObject(run, parts, "Network", NameOf(network),
+                                       [&] { return RemoveStackNetwork(run, network); }));
+  }
+  return count;
 }
 
-Status RemoveStack(Invocation& run, const std::string& name,
-                   const std::set<std::string>& external) {
-  SWARM_ASSIGN_OR_RETURN(const auto own, ServicesOf(run.client, name));
-  SWARM_ASSIGN_OR_RETURN(std::vector<LocalVolume> data, DataOfStack(run, name, own));
-  std::set<std::string> to_delete;
-  if (run.flags.Bool("volumes")) {
-    SWARM_ASSIGN_OR_RETURN(const auto declared, DeclaredVolumes(run, name, own, external));
-    to_delete = TakeOwnVolumes(declared, &data);
-  }
+Result<int> RemoveSecretsAndConfigs(Invocation& run, const StackParts& parts) {
+  SWARM_ASSIGN_OR_RETURN(const int secrets, RemovePayloads<Secrets>(run, parts));
+  SWARM_ASSIGN_OR_RETURN(const int configs, RemovePayloads<Configs>(run, parts));
+  return secrets + configs;
+}
+
+void NameDataOfRemovedStack(Invocation& run, const StackParts& parts, std::vector<LocalVolume> data,
+                            const std::vector<LocalVolume>& unrecorded) {
+  for (LocalVolume& copy : data) copy.clear_services();
   std::vector<LocalVolume> unnamed = data;
   std::erase_if(data,
                 [](const LocalVolume& copy) { return copy.volume().kind() == NodeVolume::SLOT; });
@@ -331,28 +399,8 @@ Status RemoveStack(Invocation& run, const std::string& name,
     return volume.kind() != NodeVolume::SLOT || copy.has_expires_at() ||
            (volume.has_probe() && !volume.probe().has_files());
   });
-  const std::vector<LocalVolume> unrecorded = UnrecordedBinds(run.client, own, data);
-  SWARM_RETURN_IF_ERROR(RemoveDependantsFirst(run, name, own));
-  // A release that was in progress may have created more services before the first removal.
-  SWARM_ASSIGN_OR_RETURN(const auto later, ServicesOf(run.client, name));
-  for (const pb::Service& service : later.services()) {
-    if (std::ranges::count(own.services(), service.id(), &pb::Service::id) == 0)
-      SWARM_RETURN_IF_ERROR(RemoveService(run, service));
-  }
-  if (!to_delete.empty()) SWARM_RETURN_IF_ERROR(DeleteVolumes(run, name, own, to_delete));
-  SWARM_ASSIGN_OR_RETURN(const int secrets, RemovePayloads<Secrets>(run, name));
-  SWARM_ASSIGN_OR_RETURN(const int configs, RemovePayloads<Configs>(run, name));
-  SWARM_ASSIGN_OR_RETURN(const auto networks,
-                         run.client.Call(pb::Control::kListNetworks, pb::ListNetworksRequest()));
-  int count = own.services_size() + secrets + configs;
-  for (const pb::Network& network : networks.networks()) {
-    if (model::StackOf(network) != name) continue;
-    ++count;
-    SWARM_RETURN_IF_ERROR(
-        ReportRemoval(run, "network", NameOf(network), RemoveStackNetwork(run, network)));
-  }
-  NameDataLeft(run, "The data of stack " + name + " stays:", data);
-  if (run.flags.Bool("volumes") && own.services().empty() && !data.empty())
+  NameDataLeft(run, "The data of stack " + parts.stack + " stays:", data);
+  if (parts.named_volumes && parts.services.empty() && !data.empty())
     run.Warn(
         "--volumes deletes only volumes that the stack's services mount, and it has no services. "
         "Delete the others with `swarmctl volume rm NAME`");
@@ -364,8 +412,66 @@ Status RemoveStack(Invocation& run, const std::string& name,
                "These paths stay, but the cluster has no record of them. To use their data again, "
                "deploy from the same folder on the same node:",
                unrecorded);
-  if (count > 0 || !to_delete.empty()) return Status::Ok();
-  return {Code::kNotFound, "nothing belongs to a stack named " + Escaped(name)};
+}
+
+}  // namespace
+
+Status RemoveService(Invocation& run, const pb::Service& service) {
+  SWARM_RETURN_IF_ERROR(SendRemoveService(run.client, service));
+  run.out += "service " + Escaped(NameOf(service)) + " removed\n";
+  run.Flush();
+  return Status::Ok();
+}
+
+Status RemoveStack(Invocation& run, const std::string& name,
+                   const std::set<std::string>& external) {
+  SWARM_ASSIGN_OR_RETURN(const auto own, ServicesOf(run.client, name));
+  const StackParts parts{.stack = name,
+                         .services = {own.services().begin(), own.services().end()},
+                         .anonymous_volumes = run.flags.Bool("volumes"),
+                         .named_volumes = run.flags.Bool("volumes"),
+                         .external_volumes = external};
+  SWARM_ASSIGN_OR_RETURN(std::vector<LocalVolume> data, DataOfStack(run, parts));
+  SWARM_ASSIGN_OR_RETURN(const auto to_delete, TakeOwnVolumes(run, parts, true, &data));
+  const std::vector<LocalVolume> unrecorded = UnrecordedBinds(run.client, parts.services, data);
+  SWARM_RETURN_IF_ERROR(RemoveDependantsFirst(run, parts));
+  // A release that was in progress may have created more services before the first removal.
+  SWARM_ASSIGN_OR_RETURN(const auto later, ServicesOf(run.client, name));
+  for (const pb::Service& service : later.services()) {
+    if (!std::ranges::contains(parts.services, service.id(), &pb::Service::id))
+      SWARM_RETURN_IF_ERROR(RemoveService(run, service));
+  }
+  if (!to_delete.empty()) SWARM_RETURN_IF_ERROR(DeleteVolumes(run, parts, to_delete));
+  SWARM_ASSIGN_OR_RETURN(const int payloads, RemoveSecretsAndConfigs(run, parts));
+  SWARM_ASSIGN_OR_RETURN(const int networks, RemoveNetworks(run, parts, {}));
+  NameDataOfRemovedStack(run, parts, std::move(data), unrecorded);
+  if (parts.services.empty() && to_delete.empty() && payloads + networks == 0)
+    run.Warn("nothing belongs to a stack named " + name);
+  return Status::Ok();
+}
+
+Result<bool> RemoveStackParts(Invocation& run, const StackParts& parts) {
+  SWARM_ASSIGN_OR_RETURN(const auto all, AllServices(run.client));
+  ServiceList staying;
+  for (const pb::Service& service : all.services()) {
+    if (!IsRemoved(parts, NameOf(service))) staying.push_back(service);
+  }
+  const bool is_whole_stack = std::ranges::none_of(
+      staying, [&parts](const pb::Service& one) { return model::StackOf(one) == parts.stack; });
+  std::set<std::string> to_delete;
+  if (parts.anonymous_volumes) {
+    SWARM_ASSIGN_OR_RETURN(std::vector<LocalVolume> data, DataOfStack(run, parts));
+    SWARM_ASSIGN_OR_RETURN(
+        to_delete, TakeOwnVolumes(run, parts, is_whole_stack && parts.shared_objects, &data));
+  }
+  SWARM_RETURN_IF_ERROR(RemoveDependantsFirst(run, parts));
+  if (!to_delete.empty()) SWARM_RETURN_IF_ERROR(DeleteVolumes(run, parts, to_delete));
+  const bool has_found = !parts.services.empty() || !to_delete.empty();
+  if (!parts.shared_objects) return has_found;
+  // The remaining services may need any of these for a rollback.
+  if (is_whole_stack) SWARM_RETURN_IF_ERROR(RemoveSecretsAndConfigs(run, parts).status());
+  SWARM_ASSIGN_OR_RETURN(const int networks, RemoveNetworks(run, parts, staying));
+  return has_found || networks > 0;
 }
 
 }  // namespace swarm::ctl

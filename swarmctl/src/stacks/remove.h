@@ -1,10 +1,14 @@
 // Removes stacks and their services, and prints what was removed.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "cli/command.h"
+#include "lifecycle/stop_and_start.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl {
@@ -17,5 +21,25 @@ Status RemoveService(Invocation& run, const pb::Service& service);
 // volumes that the Compose files declare as external.
 Status RemoveStack(Invocation& run, const std::string& name,
                    const std::set<std::string>& external = {});
+
+// Says which parts of a stack to remove.
+struct StackParts {
+  std::string stack;
+  std::vector<pb::Service> services;
+  bool shared_objects = false;     // secrets, configs and networks
+  bool anonymous_volumes = false;  // of `services`
+  bool named_volumes = false;      // those that `services` mount, and `declared_volumes`
+  std::set<std::string> declared_volumes = {};
+  std::set<std::string> external_volumes = {};
+
+  // These get Compose's words. `kind` is "Network" or "Volume".
+  LifecycleReport on_service = nullptr;
+  std::function<void(std::string_view kind, std::string_view name, std::string_view word)>
+      on_object = nullptr;
+};
+
+// Returns when the tasks have ended. An object that a remaining service uses stays, which is no
+// error. The flags of lifecycle/stop_and_start.h apply. The result says whether anything was found.
+Result<bool> RemoveStackParts(Invocation& run, const StackParts& parts);
 
 }  // namespace swarm::ctl

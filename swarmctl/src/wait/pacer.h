@@ -12,6 +12,8 @@
 namespace swarm::ctl {
 
 inline constexpr Duration kPollInterval = std::chrono::milliseconds(200);
+// The pause between two looks at a stream of changes, which cost the manager nothing.
+inline constexpr Duration kListenInterval = std::chrono::milliseconds(10);
 inline constexpr const char* kNoManagerNote = "waiting for a manager to answer";
 
 // Threading: one thread, which its calls block.
