@@ -29,7 +29,8 @@ bool SameVersion(const pb::Service& planned, const pb::Service& current) {
 Status Create(Transaction& tx, const Op& op, const SharedParts& parts, const pb::Service& service,
               const service_data::Catalog& data, TaskTime now) {
   auto task = NewTask(parts, op.task_id, service.id(), op.slot, false, now);
-  if (!IsOfJob(*task) && KeepsHostnames(service.spec(), data, tx)) {
+  const bool starts_again = op.last && slots::IsVacated(*op.last);
+  if (!IsOfJob(*task) && (starts_again || KeepsHostnames(service.spec(), data, tx))) {
     const std::string last = op.last ? slots::HostnameToInherit(*op.last) : "";
     slots::InheritHostname(last.empty() ? SavedHostname(tx, service.id(), op.slot.number) : last,
                            task.get());

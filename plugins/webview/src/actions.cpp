@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/json.h"
+#include "model/options.h"
 #include "swarmd/v1/releases.calls.h"
 #include "swarmkit/v1/control.calls.h"
 
@@ -32,6 +33,7 @@ Async<Status> ChangeService(const Actor& actor, const std::string& id, const std
   *update.mutable_service_version() = service.meta().version();
   pb::ServiceSpec& spec = *update.mutable_spec() = service.spec();
   if (verb == "restart") {
+    option::kStopped.Erase(spec.mutable_annotations()->mutable_labels());
     spec.mutable_task()->set_force_update(spec.task().force_update() + 1);
   } else if (verb == "rollback") {
     // Refuse if the service has changed since the page showed it, because the rollback would undo a
