@@ -1,9 +1,10 @@
 // Tests the job that `swarmctl run` derives from a service.
 #include "run/one_off_job.h"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include "model/service.h"
+#include "run/run_options.h"
 
 namespace swarm::ctl {
 namespace {
@@ -26,6 +27,7 @@ TEST(OneOffJobTest, InheritsOnlyTheLabelsOfOwnershipAndRights) {
       {"swarm.domain", false},
       {"swarm.mount:./data", false},
       {"swarm.schedule", false},
+      {"swarm.stopped", false},
       {"swarm.unknown", false},
       {"traefik.enable", false},
   };
@@ -66,6 +68,40 @@ TEST(OneOffJobTest, RefusesAFolderThatIsOnAnotherNodeHoweverItIsSpelled) {
     mount->set_target("/data");
     EXPECT_EQ(OneOffJob(service, replica).ok(), mount->source() == "/srv/other") << source;
   }
+}
+
+TEST(OneOffJobTest, GetsTheServicesPortsOnItsOwnNodeAndItsAliasesOnlyIfAsked) {
+  pb::Service service;
+  service.mutable_spec()->mutable_endpoint()->add_ports()->set_published_port(80);
+  service.mutable_spec()->mutable_task()->add_networks()->add_aliases("web");
+  for (const bool asks : {false, true}) {
+    RunOptions options;
+    options.has_service_ports = options.has_aliases = options.is_detached = asks;
+    pb::ServiceSpec job = OneOffJob(service, {}).value();
+    ASSERT_TRUE(ApplyRunOptions(options, service.spec(), &job).ok());
+    EXPECT_EQ(model::Of(job).HasHostPort(), asks);
+    EXPECT_EQ(job.task().networks(0).aliases_size(), asks ? 1 : 0);
+    EXPECT_EQ(model::Of(job).NeedsClient(), !asks);
+    EXPECT_EQ(job.task().log_driver().name(), asks ? "" : "none");
+  }
+}
+
+TEST(OneOffJobTest, AnAddedMountReplacesTheMountAndTheCopyAtItsPath) {
+  pb::ServiceSpec service;
+  pb::ContainerSpec& container = *service.mutable_task()->mutable_container();
+  container.add_mounts()->set_target("/app/");
+  option::kCopy.Set(container.mutable_labels(), "files", "/app");
+  RunOptions options;
+  pb::Mount& added = *options.additions.mutable_task()->mutable_container()->add_mounts();
+  added.set_type(pb::Mount::VOLUME);
+  added.set_source("data");
+  added.set_target("/app");
+  std::map<std::string, convert::StackVolume> volumes;
+  volumes["data"].name = "shop_data";
+  AddRunMounts(options, volumes, &service);
+  ASSERT_EQ(container.mounts_size(), 1);
+  EXPECT_EQ(container.mounts(0).source(), "shop_data");
+  EXPECT_THAT(container.labels(), testing::IsEmpty());
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include "jobs/one_off.h"
 #include "rig.h"
 #include "stream_listener.h"
 #include "stream_stubs.h"
@@ -80,13 +81,14 @@ class StreamsTest : public testing::Test {
     rig.sim.Settle();
   }
   // Orders a command or, if `port` is set, a connection.
-  Attached& Order(const std::string& task = "t", std::uint32_t port = 0) {
+  Attached& Order(const std::string& task = "t", std::uint32_t port = 0, bool detaches = false) {
     ::swarmd::v1::TaskStreamOrder order;
     order.set_id("order");
     broker->listeners.back()->Send(Payload::Of(order), [](bool) {});
     rig.sim.Settle();
     task_link::Request first;
     first.set_task_id(task);
+    if (detaches) first.mutable_exec()->add_command(jobs::kDetachProgram);
     first.mutable_exec()->add_command("sh");
     if (port != 0) first.mutable_forward()->set_port(port);
     Tell(broker->attached.back(), first);
@@ -161,6 +163,24 @@ TEST_F(StreamsTest, AConnectionEndsAfterBothDirections) {
   Tell(call, input);
   EXPECT_EQ(controller.sides[0].input, "latelate");
   EXPECT_TRUE(call.frames.back().has_outcome());
+}
+
+TEST_F(StreamsTest, DetachedCommandsOutliveTheirClientsAndHaveALimitOfTheirOwn) {
+  ASSERT_NO_FATAL_FAILURE(StartListener());
+  for (std::size_t i = 0; i < kMaxDetachedPerTask; ++i) {
+    Attached& call = Order("t", 0, true);
+    EXPECT_EQ(call.outcome().code(), 0U);
+    call.stream->Finish({});
+  }
+  EXPECT_THAT(Order("t", 0, true).outcome().error(), HasSubstr("detached commands"));
+  TaskSide& side = controller.sides.at(0);
+  for (int i = 0; i < 20; ++i) side.Give({std::string(task_link::kWindow / 8, 'x')});
+  rig.sim.Settle();
+  EXPECT_TRUE(side.open && side.output.empty());
+  side.Give({"", false, true});
+  rig.sim.Settle();
+  EXPECT_FALSE(side.open);
+  EXPECT_EQ(Order("t", 0, true).outcome().code(), 0U);
 }
 
 TEST_F(StreamsTest, StreamsAreLimitedAndEndWithTheirManager) {
