@@ -15,7 +15,7 @@ namespace swarm::ctl {
 // Services are named by their keys in the files.
 struct DeployScope {
   // Absent: all services. The others stay exactly as they are.
-  std::optional<std::vector<std::string>> services;
+  std::optional<std::vector<std::string>> services = {};
   bool with_dependencies = true;
   convert::Recreation of_named = convert::Recreation::kIfChanged;
   convert::Recreation of_dependencies = convert::Recreation::kIfChanged;
