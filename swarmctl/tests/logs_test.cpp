@@ -1,6 +1,8 @@
 // Logs as they are asked for and shown.
 #include "tasks/logs.h"
 
+#include <gmock/gmock.h>
+
 #include "fake_manager.h"
 #include "objects.h"
 #include "output/words.h"
@@ -27,7 +29,26 @@ class LogsTest : public CommandTest {
   }
 };
 
+TEST_F(LogsTest, APipeAlsoGetsTheStandardError) {
+  const Outcome outcome = Run({"service", "logs", "web", "--raw"});
+  EXPECT_EQ(outcome.out, "oh\nhi\n");
+  EXPECT_EQ(outcome.err, "");
+}
+
+TEST_F(LogsTest, TheLetterNIsTheTailOnlyBeforeACount) {
+  const auto stream = std::make_shared<FakeStream>(manager_->stream, Status::Ok());
+  manager_->streams["SubscribeLogs"] = [&stream] { return stream; };
+  EXPECT_THAT(Run({"service", "logs", "-n", "web"}).out, testing::HasSubstr("t@n\u276f hi\n"));
+  for (const auto& flags : {Split("-n 7", ' '), Split("-n7", ' '), Split("-tn 7", ' ')}) {
+    std::vector<std::string> words = {"service", "logs", "web"};
+    words.insert_range(words.begin() + 2, flags);
+    EXPECT_EQ(Run(words).exit_code, 0);
+    EXPECT_EQ((*stream->sent.back().As<pb::SubscribeLogsRequest>())->options().tail(), -8);
+  }
+}
+
 TEST_F(LogsTest, ShowsWhoWroteOnWhichStream) {
+  output_columns_ = 80;
   const Outcome outcome = Run({"service", "logs", "web"});
   EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
   EXPECT_EQ(outcome.out, "web.1@vm\u276f hi\n");
@@ -37,6 +58,7 @@ TEST_F(LogsTest, ShowsWhoWroteOnWhichStream) {
 }
 
 TEST_F(LogsTest, ShowsTimesAndDetailsOrTheTextAlone) {
+  output_columns_ = 80;
   EXPECT_EQ(Run({"service", "logs", "web", "-t", "--details"}).out,
             "2020-09-13T12:26:40.5Z web.1@vm\u276f a=1,b=2 hi\n");
   EXPECT_EQ(Run({"service", "logs", "web", "--raw"}).out, "hi\n");
@@ -95,6 +117,7 @@ TEST_F(LogsTest, TheTailCountsForEachReplicaAndNotForEachOfItsTasks) {
 }
 
 TEST_F(LogsTest, ReplicasThatNoLongerExistShareOneTail) {
+  output_columns_ = 80;
   Answer("ListTasks", Make<pb::ListTasksResponse>(R"(tasks { id: "t" service_id: "s" slot: 1 })"));
   pb::SubscribeLogsMessage batch;
   for (const std::string slot : {"1", "2", "3"}) {

@@ -249,7 +249,12 @@ Status ContainerLogs::LookAtTasks() {
   SWARM_ASSIGN_OR_RETURN(std::vector<pb::Task> tasks, TasksOfServices(run_.client, services_));
   const bool is_first_look = writers_.empty();
   looked_at_ = run_.environment.steady();
-  has_work_ = std::ranges::any_of(tasks, RunsOrIsFollowed) ||
+  if (is_first_look && !options_.attached) {
+    outlasts_stops_ = std::ranges::any_of(ContainersOf(services_, tasks), [](const auto& one) {
+      return !RunsOrIsFollowed(one.task());
+    });
+  }
+  has_work_ = std::ranges::any_of(tasks, RunsOrIsFollowed) || (outlasts_stops_ && !tasks.empty()) ||
               (is_first_look && std::ranges::any_of(services_, [&tasks](const pb::Service& one) {
                  return AwaitsFirstTask(one) &&
                         !std::ranges::contains(tasks, one.id(), &pb::Task::service_id);

@@ -100,7 +100,9 @@ class ContainerLogs {
   std::size_t width_ = 0;
   std::set<std::string> seen_ended_;  // the IDs of tasks
   std::vector<pb::Task> exited_;      // not yet reported
-  bool has_work_ = false;             // a task runs or is about to run
+  bool has_work_ = false;             // more lines may come
+  // As in Compose, `logs` goes on until the removal if a container had exited before it began.
+  bool outlasts_stops_ = false;
 };
 
 }  // namespace swarm::ctl

@@ -71,7 +71,7 @@ Status ComposeImages(Invocation& run) {
         auto listed, ListImages(run, ContainerImages::RequestFor(selection.stack, containers)));
     images = ContainerImages(std::move(listed));
   }
-  auto list = nlohmann::json::array();
+  nlohmann::json list;
   Table table(20, 3);
   table.Row({"CONTAINER", "REPOSITORY", "TAG", "PLATFORM", "IMAGE ID", "SIZE", "CREATED"});
   std::vector<std::string> ids;

@@ -53,7 +53,7 @@ Status ComposeLogs(Invocation& run) {
 Command ComposeLogsCommand() {
   using K = FlagKind;
   std::vector<FlagSpec> flags = {
-      {"follow", 'f', K::kBool, "", "Follow the output until no container runs"},
+      {"follow", 'f', K::kBool, "", "Follow the output"},
       {"index", 0, K::kUint, "", "Show only the replica with this number"},
       {"no-color", 0, K::kBool, "", "Do not colour the prefixes"},
       {"no-log-prefix", 0, K::kBool, "", "Do not begin each line with the container's name"},

@@ -73,6 +73,7 @@ class PsRow {
         {"Health", Health() == "none" ? "" : Health()},
         {"ExitCode", task_.status().container().exit_code()},
         {"Labels", PairText(LabelsOfContainer(task_), ",")},
+        {"Engine", ""},
         {"Size", "0B"}};
     AddPorts(&out);
     AddMountsAndNetworks(&out);
@@ -143,16 +144,27 @@ class PsRow {
 };
 
 nlohmann::json PsTitles() {
-  return {{"ID", "CONTAINER ID"},    {"Name", "NAME"},
-          {"Names", "NAMES"},        {"Project", "PROJECT"},
-          {"Service", "SERVICE"},    {"Image", "IMAGE"},
-          {"Command", "COMMAND"},    {"CreatedAt", "CREATED AT"},
-          {"RunningFor", "CREATED"}, {"State", "STATE"},
-          {"Status", "STATUS"},      {"Health", "HEALTH"},
-          {"ExitCode", "EXIT CODE"}, {"Labels", "LABELS"},
-          {"Size", "SIZE"},          {"Ports", "PORTS"},
-          {"Mounts", "MOUNTS"},      {"Publishers", nlohmann::json::array()},
-          {"Networks", "NETWORKS"},  {"LocalVolumes", "LOCAL VOLUMES"}};
+  return {{"ID", "CONTAINER ID"},
+          {"Name", "NAME"},
+          {"Names", "NAMES"},
+          {"Project", "PROJECT"},
+          {"Service", "SERVICE"},
+          {"Image", "IMAGE"},
+          {"Command", "COMMAND"},
+          {"CreatedAt", "CREATED AT"},
+          {"RunningFor", "CREATED"},
+          {"State", "STATE"},
+          {"Status", "STATUS"},
+          {"Health", "HEALTH"},
+          {"ExitCode", "EXIT CODE"},
+          {"Labels", "LABELS"},
+          {"Engine", "ENGINE"},
+          {"Size", "SIZE"},
+          {"Ports", "PORTS"},
+          {"Mounts", "MOUNTS"},
+          {"Publishers", nlohmann::json::array()},
+          {"Networks", "NETWORKS"},
+          {"LocalVolumes", "LOCAL VOLUMES"}};
 }
 
 // Templates have no methods, so `.Label "name"` becomes a lookup in a map with the named labels.
@@ -168,7 +180,7 @@ class PsTemplate {
   Result<std::string> Header() const {
     nlohmann::json titles = PsTitles();
     for (const std::string& name : labels_)
-      titles["Label"][name] = ToUpper(name.substr(name.rfind('.') + 1));
+      titles["Label"][name] = name.substr(name.rfind('.') + 1);
     return Render(text_, titles);
   }
 

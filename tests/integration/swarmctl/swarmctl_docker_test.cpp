@@ -376,16 +376,17 @@ TEST_F(SwarmctlDockerTest, ManagesNetworks) {
 }
 
 TEST_F(SwarmctlDockerTest, ShowsAndFollowsLogs) {
-  Good(engine_->Ctl(Web({"--args", "sh,-c,echo one; echo two; echo three >&2; sleep 3600"})));
+  Good(engine_->Ctl(
+      Web({"--args", "sh,-c,echo one; echo two; sleep 0.1; echo three >&2; sleep 3600"})));
   const std::string node = engine_->Docker({"info", "--format", "{{.Name}}"}).out;
   const std::string prefix = "web.1@" + FirstLine(node) + "\u276f ";
   EXPECT_TRUE(Eventually([&] {
     const Finished logs = engine_->Ctl({"service", "logs", "web"});
-    return logs.out == prefix + "one\n" + prefix + "two\n" && logs.err == prefix + "three\n";
+    return logs.out == prefix + "one\n" + prefix + "two\n" + prefix + "three\n";
   })) << engine_->Ctl({"service", "logs", "web"}).out;
-  EXPECT_EQ(Good(engine_->Ctl({"task", "logs", "web.1", "--raw"})).out, "one\ntwo\n");
+  EXPECT_EQ(Good(engine_->Ctl({"task", "logs", "web.1", "--raw"})).out, "one\ntwo\nthree\n");
   const Finished tail = engine_->Ctl({"service", "logs", "web", "--raw", "--tail", "1"});
-  EXPECT_THAT(tail.out + tail.err, testing::AnyOf("two\n", "three\n")) << "the engine reads both";
+  EXPECT_EQ(tail.out, "three\n");
   EXPECT_EQ(Good(engine_->Ctl({"service", "logs", "web", "--since", "2100-01-01T00:00:00Z"})).out,
             "");
   EXPECT_THAT(engine_->Ctl({"service", "logs", "web", "-t", "--raw"}).out,
