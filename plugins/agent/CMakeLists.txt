@@ -6,11 +6,11 @@ swarm_add_plugin(agent
           src/volume_reports.cpp src/volumes.cpp src/worker.cpp src/executor_choice.cpp
           src/executor_health.cpp src/stream_listener.cpp src/stream_server.cpp
           src/usage_machine.cpp src/usage_reporter.cpp src/shared_namespaces.cpp src/slot_order.cpp src/stray_tasks.cpp
-          src/data_guard.cpp src/volume_calls.cpp src/volume_sharing.cpp src/volume_stores.cpp src/volume_users.cpp
+          src/data_guard.cpp src/volume_calls.cpp src/volume_copy.cpp src/volume_sharing.cpp src/volume_stores.cpp src/volume_users.cpp
           src/disk_space.cpp src/node_conditions.cpp src/node_monitor.cpp src/manager_search.cpp
           src/restart_rules.cpp src/shutdown.cpp src/worker_reboot.cpp src/worker_restarts.cpp
           src/local_calls.cpp src/local_stream.cpp src/own_tasks_unit.cpp src/port_check.cpp src/project_copies.cpp
-          src/kept_output.cpp src/output_archive.cpp src/output_scan.cpp src/health_pause.cpp src/worker_steps.cpp
+          src/kept_output.cpp src/output_archive.cpp src/output_scan.cpp src/health_pause.cpp src/gap_delay.cpp src/worker_steps.cpp
   LINK swarm::api swarm_attachment swarm_conditions swarm_network_report swarm_constraint swarm_peers swarm_model swarm_slots swarm_jobs swarm_csi swarm_base swarm_task_link swarm_template
        swarm_volume_mounts swarm_task_io swarm_own_tasks swarm_plugin_list swarm_privileges swarm_mesh swarm_task_output
        swarm_coroutines swarm_images_role swarm_pause_record)

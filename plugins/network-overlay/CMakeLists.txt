@@ -35,7 +35,7 @@ swarm_add_test(network_overlay_reach_test LABEL unit
 swarm_add_library(network_overlay_balancing
   SOURCES src/addresses.cpp src/host_rules.cpp src/ipv6_relay.cpp src/port_keeper.cpp
           src/kernel_options.cpp src/rules_text.cpp src/switch_rules.cpp src/task_rules.cpp
-  LINK swarm_links Boost::boost)
+  LINK swarm_attachment swarm_links Boost::boost)
 target_include_directories(network_overlay_balancing PUBLIC src)
 target_link_libraries(network_overlay_balancing PRIVATE swarm_base swarm_mesh)
 swarm_add_test(balancing_rules_test LABEL unit
@@ -91,7 +91,7 @@ swarm_add_plugin(network-overlay
           src/overlay_networks.cpp src/overlay_paths.cpp src/overlay_repair.cpp src/overlay_tasks.cpp src/overlay_unit.cpp
           src/peers.cpp src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
           src/task_plan.cpp src/overlay_address.cpp src/path_monitor.cpp src/subnet_overlaps.cpp
-          src/overlay_names.cpp src/overlay_snapshot.cpp src/overlay_tunnels.cpp src/own_names.cpp
+          src/overlay_gaps.cpp src/overlay_names.cpp src/overlay_snapshot.cpp src/overlay_tunnels.cpp src/own_names.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
        network_overlay_switch swarm_attachment swarm_base swarm_conditions swarm_gossip_cluster swarm_privileges
        swarm_peers swarm_model swarm_slots swarm_mesh)

@@ -55,6 +55,15 @@ void SharedNamespaces::Apply(pb::Task* task) const {
   conditions::Set(found != members_.end() ? found->second.sources : std::nullopt, task);
 }
 
+std::string SharedNamespaces::NetworkOwnerOf(const std::string& joiner_id) {
+  const auto joiner = members_.find(joiner_id);
+  if (joiner == members_.end() || joiner->second.service().IsJob()) return "";
+  for (const auto& [id, owner] : members_) {
+    if (AreTied(owner, joiner->second, Namespace::kNetwork) && IsActive(owner)) return id;
+  }
+  return "";
+}
+
 bool SharedNamespaces::AreTied(const Member& owner, const Member& joiner, Namespace kind) {
   return model::Offers(owner.service(), joiner.service(), kind) &&
          model::PairsWith(joiner.service(), joiner.task.slot(), owner.task.slot());

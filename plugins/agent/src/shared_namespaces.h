@@ -48,6 +48,8 @@ class SharedNamespaces final : public TaskStep {
 
   // Notes for the executor whose namespaces the task is to enter.
   void Apply(pb::Task* task) const;
+  // Returns the ID of the task that connects the joiner's network namespace, or "".
+  std::string NetworkOwnerOf(const std::string& joiner_id);
 
  private:
   struct Member {

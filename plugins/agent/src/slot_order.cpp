@@ -13,6 +13,17 @@ std::string SlotNameOf(const pb::Task& task) {
 
 bool SlotOrder::IsTaken(const pb::Task& task) const { return slots_.contains(SlotNameOf(task)); }
 
+std::string SlotOrder::SuccessorOf(const std::string& task_id) const {
+  const auto slot = slot_of_.find(task_id);
+  if (slot == slot_of_.end()) return "";
+  const std::vector<Member>& members = slot->second->second;
+  const Member& own = *std::ranges::find(members, task_id, &Member::task_id);
+  const auto next = std::ranges::find_if(members, [&own](const Member& other) {
+    return &other != &own && other.wanted && other.service_id == own.service_id;
+  });
+  return next == members.end() ? "" : next->task_id;
+}
+
 void SlotOrder::Add(const pb::Task& task, const Circumstances& circumstances) {
   const std::string& service = task.service_annotations().name();
   if (service.empty() || slot_of_.contains(task.id())) return;

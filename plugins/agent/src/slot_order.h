@@ -21,6 +21,8 @@ class SlotOrder final : public TaskStep {
 
   // Returns whether the task's slot has a task that has not ended.
   bool IsTaken(const pb::Task& task) const;
+  // Returns the ID of another wanted task of the same service and slot, or "".
+  std::string SuccessorOf(const std::string& task_id) const;
 
  private:
   struct Member {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "gap_delay.h"
 #include "health_pause.h"
 #include "model/service.h"
 #include "output_archive.h"
@@ -54,6 +55,15 @@ class KeepOutput final : public TaskStep {
   const bool& leaving_;
 };
 
+std::shared_ptr<TaskStep> MakeGapDelay(TaskNetworks* networks, std::shared_ptr<SlotOrder> slots,
+                                       std::shared_ptr<SharedNamespaces> namespaces) {
+  auto* const delays = dynamic_cast<attachment::ConnectionDelays*>(networks);
+  if (delays == nullptr) return nullptr;
+  return std::make_shared<GapDelay>(
+      GapDelay::Parts{*delays, std::bind_front(&SlotOrder::SuccessorOf, std::move(slots)),
+                      std::bind_front(&SharedNamespaces::NetworkOwnerOf, std::move(namespaces))});
+}
+
 }  // namespace
 
 TaskSteps Worker::MakeSteps(const Entry& entry, const pb::Task& task) {
@@ -79,8 +89,10 @@ TaskSteps Worker::MakeSteps(const Entry& entry, const pb::Task& task) {
       MakeHooks(entry, task),
       // Only the process of a task on this node's networks is known to be on this machine.
       connected ? PortCheck::For(task, parts_.files) : nullptr,
-      // The last AfterStart and the first BeforeStop, so that no request meets the other steps.
+      // It follows the other steps' AfterStart and precedes their BeforeStop, so that no request
+      // meets them.
       connected ? std::make_shared<TaskConnection>(*parts_.networks, task) : nullptr,
+      model::StackOf(task).empty() ? nullptr : MakeGapDelay(parts_.networks, slots_, namespaces_),
       parts_.archive ? std::make_shared<KeepOutput>(*parts_.archive, entry.data, leaving_)
                      : nullptr,
   };

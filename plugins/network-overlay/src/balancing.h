@@ -21,6 +21,7 @@
 // bridge of the ingress network has the MAC address 02:42 followed by this node's ingress address.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -66,6 +67,9 @@ struct TaskAddresses {
 // seconds connections to closed ports are dropped instead of refused.
 std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, const TaskAddresses& addresses,
                       bool starting = false);
+// Returns the change of a task's rules after which, for `time`, connections to closed ports are
+// dropped.
+std::string DropAtClosedPorts(std::chrono::seconds time);
 std::string RemoveTaskRules(bool ipv6);
 // Replaces `before` by `after` in the rules of a task. To add or remove a virtual IP, pass a
 // VirtualIp without an address for the other side. If the rules do not have `before`, the changes

@@ -3,6 +3,7 @@
 // Threading: [loop], which may block.
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <functional>
 #include <map>
@@ -86,6 +87,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Announce(const std::string& task_id);
   void Withdraw(const std::string& task_id, Function<void()> done);
   void Disconnect(const std::string& task_id, Function<void()> done);
+  void DelayForSuccessor(const std::string& task_id, const std::string& successor_id);
+  void DelayAtClosedPorts(const std::string& task_id, std::chrono::seconds time);
   void Retain(const std::set<std::string>& task_ids);
   std::vector<std::string> ListPeers(const std::string& network_id) const;
   void SetServiceNames(const std::vector<pb::Config>& lists, bool complete);
@@ -125,6 +128,14 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     std::vector<PublishedService> host_ports;
     bool restored = false;  // the task ran before swarmd started
     bool unsaved = false;   // the task's file is out of date
+    std::string successor;  // the ID of the task for which its connections wait, or empty
+    // The task's former `gateway_address`, if it has ended and its connections wait.
+    std::string silent_address;
+
+    bool IsInGap() const { return !silent_address.empty(); }
+    const std::string& AddressForPorts() const {
+      return IsInGap() ? silent_address : gateway_address;
+    }
   };
   // This node's addresses behind a NAT. They are empty if there is no NAT.
   struct PrivateAddresses {
@@ -214,12 +225,19 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void PublishEndpoints(Task& task);
   bool NeedsDrainTime(const Task& task) const;
   void WithdrawNow(const std::string& task_id, Function<void()> done);
+  void AfterAllNodesChanged(const Task& task, Function<void()> done);
   void Delay(Duration delay, Function<void()> fn);
   void LeaveNetwork(Task& task, const std::string& id);
   void RemoveTask(const std::string& task_id);
   std::vector<std::string> NetworksOfTask(const Task& task) const;
   std::string NewRecordId();
   Status ApplyTrust();
+
+  // overlay_gaps.cpp: connections that wait for a task's successor
+  bool BeginGap(const std::string& task_id);
+  std::vector<std::string> PredecessorsOf(const std::string& task_id) const;
+  void ReleasePortsFor(const std::string& successor_id);
+  void EndGapBefore(const std::string& successor_id);
 
   // overlay_names.cpp: DNS names that resolve before any task is ready
   void UseNameLists(Network& network);

@@ -190,7 +190,7 @@ void Overlay::ResolveClaims(Network& network, const std::string& address) {
 }
 
 bool Overlay::HasIngressAddress(const Task& task) const {
-  if (!task.plan.ingress || task.gateway_address.empty()) return false;
+  if (!task.plan.ingress || task.AddressForPorts().empty()) return false;
   const auto ingress = networks_.find(task.plan.ingress->network.id);
   return ingress != networks_.end() &&
          !ingress->second.peers.IsOutranked(task.plan.ingress->address, "", members_);
@@ -400,7 +400,7 @@ void Overlay::ApplyPublished() {
     GatewayAddresses here;
     for (const auto& [id, task] : tasks_) {
       if (HasIngressAddress(task))
-        here[WithoutPrefix(task.plan.ingress->address)] = task.gateway_address;
+        here[WithoutPrefix(task.plan.ingress->address)] = task.AddressForPorts();
     }
     std::set<std::string> swarmds;
     std::set<std::string> nodes;  // a node that has moved has two records for a while

@@ -59,7 +59,7 @@ void Overlay::Reconcile() {
   std::set<std::string> running;
   std::vector<std::string> held;
   for (auto& [id, task] : tasks_) {
-    if (IsGone(task.saved.network_namespace())) continue;
+    if (!task.IsInGap() && IsGone(task.saved.network_namespace())) continue;
     running.insert(id);
     if (task.unsaved) (void)Save(task);
     if (HasIngressAddress(task)) held.push_back(task.plan.ingress->address);

@@ -177,6 +177,7 @@ void Overlay::FinishConnect(const std::string& task_id,
   const TaskPlan& plan = found->second.plan;
   const bool host_rules = !plan.host_ports.empty() || plan.ipv6;
   if (found->second.gateway_address.empty() && (plan.OnOverlay() || host_rules)) EndCatchingUp();
+  ReleasePortsFor(task_id);
   auto connected = Plug(found->second);
   if (!connected.ok()) {
     RemoveTask(task_id);
@@ -327,6 +328,7 @@ Status Overlay::ApplyTrust() {
 }
 
 Status Overlay::Save(Task& task) {
+  if (task.IsInGap()) return Status::Ok();
   Status saved = saved_.Save(task.plan.task_id, task.saved);
   task.unsaved = !saved.ok();
   return saved;
@@ -422,6 +424,7 @@ void Overlay::SetReady(Task& task, bool ready, bool starting) {
     for (gossip::Record& record : records) exchange_->Put(std::move(record));
   }
   (void)Save(task);
+  if (ready || starting) EndGapBefore(task.plan.task_id);
 }
 
 void Overlay::PublishEndpoints(Task& task) {
@@ -483,11 +486,16 @@ void Overlay::WithdrawNow(const std::string& task_id, Function<void()> done) {
     if (!drains) return done();
     Delay(kDrainTime, std::move(done));
   };
-  if (!exchange_) return AfterChanges(std::move(drain));
+  AfterAllNodesChanged(found->second, std::move(drain));
+}
+
+// Runs `done` once the rules of all nodes reflect the task's withdrawal.
+void Overlay::AfterAllNodesChanged(const Task& task, Function<void()> done) {
+  if (!exchange_) return AfterChanges(std::move(done));
   exchange_->Spread(
-      NetworksOfTask(found->second), kWithdrawalTimeout,
+      NetworksOfTask(task), kWithdrawalTimeout,
       Bind(std::weak_ptr(parts_.loop), weak_from_this(),
-           [this, drain = std::move(drain)]() mutable { AfterChanges(std::move(drain)); }));
+           [this, done = std::move(done)]() mutable { AfterChanges(std::move(done)); }));
 }
 
 void Overlay::Delay(Duration delay, Function<void()> fn) {
@@ -499,7 +507,8 @@ void Overlay::Delay(Duration delay, Function<void()> fn) {
 }
 
 void Overlay::Disconnect(const std::string& task_id, Function<void()> done) {
-  RemoveTask(task_id);
+  if (!BeginGap(task_id)) RemoveTask(task_id);
+  EndGapBefore(task_id);
   batch_.answers.push_back(std::move(done));
   PostBatch();
 }
@@ -534,10 +543,8 @@ void Overlay::RemoveTask(const std::string& task_id) {
   saved_.Forget(task_id);
   if (entry.empty()) return;
   Task& task = entry.mapped();
-  if (!task.gateway_address.empty()) {
-    names_.RemoveAsker(task.gateway_address);
-    FlushConnectionsSoon(task.gateway_address);
-  }
+  if (!task.gateway_address.empty()) names_.RemoveAsker(task.gateway_address);
+  if (!task.AddressForPorts().empty()) FlushConnectionsSoon(task.AddressForPorts());
   if (task.plan.ingress) {
     batch_.ingress_addresses.push_back(task.plan.ingress->address);
     LeaveNetwork(task, task.plan.ingress->network.id);

@@ -246,6 +246,21 @@ void OverlayUnit::Disconnect(std::string_view task_id, Function<void()> done) no
   });
 }
 
+void OverlayUnit::DelayForSuccessor(std::string task_id, std::string successor_id) noexcept {
+  Post([id = std::move(task_id), successor = std::move(successor_id)](Overlay& overlay) {
+    overlay.DelayForSuccessor(id, successor);
+  });
+}
+
+void OverlayUnit::DelayAtClosedPorts(std::string task_id, std::chrono::seconds time,
+                                     Function<void()> done) noexcept {
+  if (!overlay_) return done();
+  Post([id = std::move(task_id), time, done = std::move(done)](Overlay& overlay) mutable {
+    overlay.DelayAtClosedPorts(id, time);
+    done();
+  });
+}
+
 void OverlayUnit::Retain(std::vector<std::string> task_ids) noexcept {
   Post([ids = std::set<std::string>(task_ids.begin(), task_ids.end())](Overlay& overlay) {
     overlay.Retain(ids);

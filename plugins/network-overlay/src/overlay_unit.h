@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "attachment/connection_delays.h"
 #include "attachment/host_gateway.h"
 #include "attachment/manager_notices.h"
 #include "attachment/namespace_reuse.h"
@@ -31,6 +32,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
                           public attachment::Paths,
                           public attachment::TrustedTasks,
                           public attachment::NamespaceReuse,
+                          public attachment::ConnectionDelays,
                           public attachment::HostGateway {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
@@ -51,6 +53,9 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   void Announce(std::string_view task_id) noexcept override;
   void Withdraw(std::string_view task_id, Function<void()> done) noexcept override;
   void Disconnect(std::string_view task_id, Function<void()> done) noexcept override;
+  void DelayForSuccessor(std::string task_id, std::string successor_id) noexcept override;
+  void DelayAtClosedPorts(std::string task_id, std::chrono::seconds time,
+                          Function<void()> done) noexcept override;
   void Retain(std::vector<std::string> task_ids) noexcept override;
   void SetDataPathAddress(std::string_view address) noexcept override;
   void ListPeers(std::string network_id,

@@ -1,5 +1,6 @@
 #include <netinet/in.h>
 
+#include "attachment/connection_delays.h"
 #include "balancing.h"
 #include "engine_resolver.h"
 #include "rules_text.h"
@@ -29,7 +30,7 @@ constexpr std::string_view kConnections = R"(
 constexpr std::string_view kStarting = R"(
   set starting {
     type inet_proto
-    timeout 10s
+    flags timeout
   }
   chain not_listening {
     type filter hook input priority filter
@@ -101,6 +102,10 @@ constexpr std::string_view kVirtualIps = R"(
     oifname != "lo" ip saddr 127.0.0.0/8 masquerade
   }
 )";
+
+std::string StartingElement(std::chrono::seconds time) {
+  return "tcp timeout " + std::to_string(time.count()) + "s";
+}
 
 void AddVirtualIp(const VirtualIp& virtual_ip, Elements& elements) {
   const bool ipv6 = IsIpv6(virtual_ip.address);
@@ -179,7 +184,7 @@ std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, const TaskAddre
   }
   // Write no IPv6 table unless it is needed, because a kernel may lack IPv6.
   if (ipv6 && seen.empty()) return "";
-  if (starting) elements.Add("starting", "tcp");
+  if (starting) elements.Add("starting", StartingElement(attachment::kTimeToListen));
   std::string contents(kTimeouts);
   contents.append(kConnections).append(kStarting).append(kVirtualIps).append(own);
   contents += ChoosingChains("meta l4proto { tcp, udp, sctp } ip daddr @virtual_ips", "ip daddr");
@@ -192,6 +197,12 @@ std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, const TaskAddre
                       bool starting) {
   return TaskTable(virtual_ips, addresses, starting, false) +
          TaskTable(virtual_ips, addresses, starting, true);
+}
+
+std::string DropAtClosedPorts(std::chrono::seconds time) {
+  const std::string set = Table{kTaskTable}.ToString() + " starting";
+  // Adding an element that exists would not renew its timeout.
+  return "flush set " + set + "\nadd element " + set + " { " + StartingElement(time) + " }\n";
 }
 
 std::string RemoveTaskRules(bool ipv6) { return RemoveTable({kTaskTable, ipv6}); }

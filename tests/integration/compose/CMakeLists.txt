@@ -32,6 +32,10 @@ endif()
 
 # Updates lose no request; what happens to tasks that exit, stop slowly or are unhealthy.
 swarm_add_namespace_test(compose_update_test lifecycle_test.py integration UpdateTest)
+swarm_add_namespace_test(compose_stop_first_test lifecycle_test.py integration StopFirstTest)
+swarm_add_namespace_test(docker_compose_stop_first_test lifecycle_test.py tools DockerStopFirstTest)
+swarm_add_namespace_test(compose_first_steps_test lifecycle_test.py integration FirstStepsTest)
+swarm_add_namespace_test(docker_compose_first_steps_test lifecycle_test.py tools DockerFirstStepsTest)
 swarm_add_namespace_test(compose_failure_test lifecycle_test.py tools FailureTest)
 swarm_add_namespace_test(docker_compose_update_test lifecycle_test.py tools DockerUpdateTest)
 swarm_add_namespace_test(docker_compose_failure_test lifecycle_test.py tools DockerFailureTest)

@@ -111,6 +111,57 @@ class UpdateTest(Rig):
         self.assertEqual((log, set(log)), (sorted(log), {"1", "2"}))
 
 
+class StopFirstTest(Rig):
+    """The clients of a service that cannot run twice wait for its new task."""
+
+    @staticmethod
+    def project(owners, joiners):
+        # It closes its port a second before it exits.
+        script = PREPARE + "httpd -f -h / & trap 'kill $!; sleep 1; exit 0' TERM; wait"
+        idle = "trap 'exit 0' TERM; sleep 999 & wait"
+        owner, joiner = {"environment": {"V": owners}}, {"environment": {"V": joiners}}
+        return {"web": service(script, ports=["8080:80"], **owner),
+                "shipper": service(idle, network_mode="service:web", **joiner),
+                "vpn": service(idle, ports=["8081:80"], cap_add=["NET_ADMIN"], **owner),
+                "app": service(script, network_mode="service:vpn", **joiner),
+                "notes": service("touch /data/log; " + script, image="notes:1", ports=["8082:80"], **owner)}
+
+    def update(self, owners, joiners):
+        wanted = {f"10.77.0.{node}:{port}": version for node in (1, 4)
+                  for port, version in ((8080, owners), (8081, joiners), (8082, owners))}
+        with visitors(wanted) as answers:
+            self.deploy(self.project(owners, joiners))
+            until(lambda: all(answers[address][-1:] == [version] for address, version in wanted.items()))
+        return {address: [one for one in seen if not one.isdigit()] for address, seen in answers.items()}
+
+    def test(self):
+        self.update("1", "1")
+        for versions in ("2", "1"), ("2", "2"), ("3", "3"):
+            lost = self.update(*versions)
+            self.assertFalse(any(lost.values()), (versions, lost))
+        self.ctl("stack", "rm", "shop")
+        until(lambda: all("refused" in page(f"10.77.0.{node}:8080") for node in (1, 4)))
+
+
+class FirstStepsTest(Rig):
+    """The `pre_start` steps of a first deployment prepare the anonymous volumes of their service."""
+
+    def test(self):
+        def project(version):
+            one = {"command": ["sh", "-c", "echo one >> /data/log"]}
+            two = {"image": "box:1", "command": ["sh", "-c", "echo two >> /data/log; chown 7 /cache"]}
+            return {key: service("exec sleep 999", image="notes:1", volumes=["/cache"], pre_start=steps,
+                                 stop_signal="SIGKILL", environment={"V": version})
+                    for key, steps in (("own", [one, two]), ("other", [two, one]))}
+
+        self.deploy(project("1"))
+        self.assertEqual(self.inside("own", "cat /data/log; stat -c %u /cache").split(), ["one", "two", "7"])
+        self.assertEqual(self.inside("other", "cat /data/log; stat -c %u /cache").split(), ["two", "one", "7"])
+        until(lambda: "pre-start" not in self.ctl("volume", "ls"))
+        self.deploy(project("2"))
+        self.assertEqual(self.inside("own", "cat /data/log").split(), ["one", "two"] * 2)
+
+
 class FailureTest(Rig):
     def try_stopping_task(self):
         def project(version):
@@ -168,6 +219,14 @@ class FailureTest(Rig):
 
 
 class DockerUpdateTest(OnDocker, UpdateTest):
+    pass
+
+
+class DockerStopFirstTest(OnDocker, StopFirstTest):
+    pass
+
+
+class DockerFirstStepsTest(OnDocker, FirstStepsTest):
     pass
 
 
