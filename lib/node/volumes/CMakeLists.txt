@@ -12,7 +12,7 @@ add_library(swarm_pause_record INTERFACE)
 target_include_directories(swarm_pause_record INTERFACE include)
 
 # Which volumes a task has on its node, and the operations on their files.
-swarm_add_library(swarm_volume_mounts SOURCES src/file_operation.cpp src/task_mounts.cpp src/writers.cpp
+swarm_add_library(swarm_volume_mounts SOURCES src/file_operation.cpp src/staged_volumes.cpp src/task_mounts.cpp src/writers.cpp
   LINK swarm_volume_roles swarm_basics)
 
 # lenient_writers.h: for local-volumes and the migration of the store.

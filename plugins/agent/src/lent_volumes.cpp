@@ -8,10 +8,14 @@
 #include <tuple>
 #include <utility>
 
+#include "conditions/task_notes.h"
 #include "conditions/task_status.h"
 #include "swarm/task.h"
 #include "task_runner.h"
+#include "volume_copy.h"
+#include "volumes/staged_volumes.h"
 #include "volumes/step_volumes.h"
+#include "volumes/task_mounts.h"
 
 namespace swarm::agent {
 namespace {
@@ -32,8 +36,14 @@ bool IsMountedBy(const NodeVolume& volume, const pb::Task& task) {
 // would reset the owner of an empty volume. A deployment writes `nocopy` into jobs itself.
 bool FollowsSteps(const pb::Task& task) {
   const model::Workload service = model::Of(task);
-  return service.Has(option::kPreStart) && !service.IsJob() && !service.IsExclusive() &&
-         std::ranges::any_of(service.Mounts(), volumes::IsFilledBeforeSteps);
+  return service.Has(option::kPreStart) && !service.IsJob() && !service.IsExclusive();
+}
+
+pb::Mount AnonymousMountAt(const std::string& target) {
+  pb::Mount mount;
+  mount.set_type(pb::Mount::VOLUME);
+  mount.set_target(target);
+  return mount;
 }
 
 }  // namespace
@@ -47,6 +57,11 @@ LentVolumes::LentVolumes(Parts parts, const pb::Task& task)
   *borrower_.mutable_service_annotations() = task.service_annotations();
   *borrower_.mutable_spec()->mutable_container()->mutable_labels() =
       task.spec().container().labels();
+  *borrower_.mutable_spec()->mutable_container()->mutable_mounts() =
+      task.spec().container().mounts();
+  borrower_.set_service_id(task.service_id());
+  borrower_.set_slot(task.slot());
+  conditions::Set(conditions::SlotVolumes::kYes, &borrower_);
 }
 
 // A task that already runs searches too, so that it counts as a user of the volumes again.
@@ -67,14 +82,14 @@ Async<Status> LentVolumes::Search(TaskRunner& task) {
     if (found.ok() && follows_steps_) found = co_await FindPrepared();
     if (task.is_stopping() || status_.ok()) break;
     status_ = std::move(found);
-    parts_.resume(!mounts_.empty() || !prepared_.empty());
+    parts_.resume(!mounts_.empty() || !prepared_.empty() || !taken_.empty());
   }
   co_return {};
 }
 
 Async<Status> LentVolumes::Find() {
   SWARM_CO_ASSIGN_OR_RETURN(const auto lenders, model::LendersOf(model::Of(borrower_)));
-  std::vector<std::pair<model::Lender, pb::Task>> sources;
+  std::vector<std::pair<model::Lender, std::optional<pb::Task>>> sources;
   for (model::Lender lender : lenders | std::views::reverse) {
     std::optional<pb::Task> task = TaskOf(lender);
     if (!task && !lender.optional) {
@@ -83,9 +98,10 @@ Async<Status> LentVolumes::Find() {
                                    "volumes_from names it",
                                    lender.service));
     }
-    if (!task) continue;
-    lender.read_only = lender.read_only || model::Of(*task).IsExclusive();
-    sources.emplace_back(std::move(lender), *std::move(task));
+    lender.read_only = lender.read_only || (task && model::Of(*task).IsExclusive());
+    // An earlier step has filled the staged volumes.
+    lender.fills = lender.fills && task;
+    sources.emplace_back(std::move(lender), std::move(task));
   }
   if (sources.empty() || parts_.stores.empty()) co_return {};
   const Future<VolumeLists> listed;
@@ -93,10 +109,13 @@ Async<Status> LentVolumes::Find() {
   const VolumeLists lists = co_await listed;
   std::vector<pb::Mount> mounts;
   for (const auto& [lender, task] : sources) {
-    for (const auto& list : lists) {
+    for (const auto& [store, list] : std::views::zip(parts_.stores, lists)) {
+      if (!task && store.executor != parts_.executor) continue;
       if (!list.ok()) co_return list.status().WithContext("volumes_from");
       for (const NodeVolume& volume : *list) {
-        if (!IsMountedBy(volume, task)) continue;
+        const bool is_lent = task ? IsMountedBy(volume, *task)
+                                  : volumes::IsStagedFor(volume, lender.service, borrower_);
+        if (!is_lent) continue;
         SWARM_CO_ASSIGN_OR_RETURN(mounts.emplace_back(), MountOf(volume, lender));
       }
     }
@@ -118,6 +137,30 @@ Async<Status> LentVolumes::FindPrepared() {
     for (const NodeVolume& volume : *list) {
       if (volume.kind() != NodeVolume::SLOT) prepared_.insert(volume.name());
     }
+    const Status taken = co_await TakeStaged(*own.front().store, *list);
+    if (!taken.ok()) co_return taken.WithContext("taking over what pre_start has written");
+  }
+  co_return {};
+}
+
+Async<Status> LentVolumes::TakeStaged(volumes::VolumeStore& store,
+                                      const std::vector<NodeVolume>& present) {
+  const model::Workload service = model::Of(borrower_);
+  if (borrower_.slot() != 1 || service.IsDisposable()) co_return {};
+  for (const NodeVolume& staged : present) {
+    if (!volumes::IsStagedFor(staged, service.name(), borrower_)) continue;
+    const std::string& target = staged.slot().target();
+    const NodeVolume own =
+        volumes::VolumeOf(volumes::WithSlotSource(borrower_, AnonymousMountAt(target)));
+    if (IsMountedBy(own, borrower_)) {
+      // The volume exists if an earlier attempt has ended before the removal.
+      if (!std::ranges::contains(present, own.name(), &NodeVolume::name))
+        SWARM_CO_RETURN_IF_ERROR(co_await CopyVolume(store, staged.name(), own));
+      taken_.insert(target);
+    }
+    const Future<Status> removed;
+    store.RemoveVolume(staged.name(), removed.Callback());
+    SWARM_CO_RETURN_IF_ERROR(co_await removed);
   }
   co_return {};
 }
@@ -157,8 +200,14 @@ Result<pb::Mount> LentVolumes::MountOf(const NodeVolume& volume,
 }
 
 void LentVolumes::Apply(pb::Task* task) const {
+  for (const std::string& target : taken_) {
+    if (!model::Of(*task).MountAt(target))
+      *task->mutable_spec()->mutable_container()->add_mounts() = AnonymousMountAt(target);
+  }
   for (pb::Mount& mount : *task->mutable_spec()->mutable_container()->mutable_mounts()) {
-    if (volumes::IsFilledBeforeSteps(model::Mount(mount)) && prepared_.contains(mount.source()))
+    const model::Mount own(mount);
+    if ((volumes::IsFilledBeforeSteps(own) && prepared_.contains(mount.source())) ||
+        taken_.contains(own.target()))
       mount.mutable_volume_options()->set_nocopy(true);
   }
   for (const pb::Mount& mount : mounts_) {

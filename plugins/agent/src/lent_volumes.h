@@ -1,5 +1,6 @@
 // Gives a task the anonymous volumes of the services in its `volumes_from` (model/lenders.h), and
-// keeps its image from resetting the volumes that its `pre_start` steps have prepared.
+// the volumes that its `pre_start` steps have prepared or staged (volumes/staged_volumes.h), which
+// its image must not reset.
 // Threading: [loop].
 #pragma once
 
@@ -44,16 +45,19 @@ class LentVolumes final : public TaskStep, public std::enable_shared_from_this<L
   Async<Status> Search(TaskRunner& task);
   Async<Status> Find();
   Async<Status> FindPrepared();
+  // `present` has the volumes of the store.
+  Async<Status> TakeStaged(volumes::VolumeStore& store, const std::vector<NodeVolume>& present);
   // Returns a task of the lender's lowest slot, or nothing if no such task has had a container.
   std::optional<pb::Task> TaskOf(const model::Lender& lender);
   Result<pb::Mount> MountOf(const NodeVolume& volume, const model::Lender& lender) const;
 
   Parts parts_;
-  pb::Task borrower_;  // only its labels
+  pb::Task borrower_;  // only its slot, labels and mounts
   Status status_{Code::kUnavailable, ""};
   std::vector<pb::Mount> mounts_;  // those that win come first
   const bool follows_steps_;
   std::set<std::string> prepared_;  // the names of the volumes that must not be filled again
+  std::set<std::string> taken_;     // the paths of the anonymous volumes that were staged
   AsyncSlot search_{parts_.scope};
 };
 

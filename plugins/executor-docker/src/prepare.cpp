@@ -13,6 +13,7 @@
 #include "names.h"
 #include "registry/reference.h"
 #include "swarm/times.h"
+#include "volumes/staged_volumes.h"
 #include "volumes/step_volumes.h"
 
 namespace swarm::executor_docker {
@@ -274,7 +275,8 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
   if (context.status().code() == Code::kUnavailable) co_return StepResult::Retry(context.status());
   if (!context.ok()) co_return StepResult::Failed(context.status());
   pb::Task task = *handle.task;
-  if (Connects(task) || conditions::HasSlotVolumes(task) || volumes::PrecedesFirstReplica(task)) {
+  if (Connects(task) || conditions::HasSlotVolumes(task) ||
+      model::Of(task).Has(option::kPreStart)) {
     engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
     const engine::Reply found = co_await link_->Ask(std::move(ask));
     if (!found.ok()) co_return NotCreated(found, pulled, *handle.task);
@@ -285,6 +287,7 @@ Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pul
     const std::vector<std::string> paths = ImageVolumePaths(config, context->files);
     const Status kept = volumes::CheckStepKeepsItsWrites(task, paths);
     if (!kept.ok()) co_return StepResult::Failed(kept);
+    volumes::AddStagedVolumes(paths, &task);
     NameSlotVolumes(paths, &task);
     if (Connects(task)) {
       context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")),

@@ -138,6 +138,14 @@ bool StepCanFill(const Fields& step, const std::vector<model::Mount>& mounts) {
   return !step["image"] && std::ranges::none_of(step["volumes"].items(), hides);
 }
 
+// The first step's own mounts may hide a VOLUME of the service's image, and a later step with
+// another image would not create that volume.
+bool MayHideFromLaterSteps(const Fields& steps) {
+  const auto has_image = [](const config::Node& step) { return bool{Fields(step)["image"]}; };
+  return !Fields(steps.items().front())["volumes"].items().empty() &&
+         std::ranges::any_of(steps.items(), has_image);
+}
+
 // A node refuses the image's VOLUMEs that the filling job does not mount (volumes/step_volumes.h).
 // It must accept those at which every step has a mount of its own.
 config::Node MountsOfEveryStep(const ServiceDraft& service) {
@@ -200,7 +208,7 @@ Result<ServiceDraft> ConvertStep(Conversion& all, ServiceDraft& service, const c
                     Fields(all.steps.emplace_back(Resolve(service, item, &lent)))};
   step.out.place = own.place();
   step.out.pre_start_of = service.key;
-  if (number > 0) step.out.lent_paths = std::move(lent);
+  step.out.lent_paths = std::move(lent);
   SWARM_RETURN_IF_ERROR(ConvertService(all, step));
   MakeJob(all, step);
   InheritOptions(service.out, step);
@@ -232,7 +240,10 @@ Status AddSteps(Conversion& all, ServiceDraft& service, Drafts& drafts) {
     return !fills || !volumes::IsFilledBeforeSteps(mount);
   });
   const auto items = service.fields["pre_start"].items();
-  const std::size_t first = fills && !StepCanFill(Fields(items.front()), filled) ? 0 : 1;
+  const bool needs_filler = !StepCanFill(Fields(items.front()), filled) ||
+                            MayHideFromLaterSteps(service.fields["pre_start"]);
+  const std::size_t first = fills && needs_filler ? 0 : 1;
+  service.out.is_filled_by_steps = fills;
   for (std::size_t number = first; number <= items.size(); ++number) {
     const config::Node& item =
         number == 0 ? all.steps.emplace_back(FillingStep(service)) : items[number - 1];

@@ -13,6 +13,7 @@
 #include "storage/local_volumes.h"
 #include "storage/volume_notices.h"
 #include "swarmd/v1/local_volumes.calls.h"
+#include "volumes/step_volumes.h"
 
 namespace swarm::ctl {
 namespace {
@@ -62,6 +63,11 @@ void CheckImageVolumesOfSteps(const DataPlanRequest& request, Plan* plan) {
     if (owner == plan->services.end() || owner->stored != nullptr ||
         owner->spec.replicated().replicas() != 1)
       continue;
+    const auto stages = [&owner](const ServiceStep& one) {
+      const auto staging = volumes::StagingOf(model::Of(one.spec));
+      return staging && staging->service == owner->name();
+    };
+    if (std::ranges::any_of(plan->services, stages)) continue;
     const int index = static_cast<int>(owner - plan->services.begin());
     for (const std::string& written : request.services(index).image_volumes()) {
       const std::string path = model::CleanPath(written);

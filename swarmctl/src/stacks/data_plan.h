@@ -15,8 +15,8 @@ namespace swarm::ctl {
 Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan);
 void PrintNotices(Invocation& run, const Plan& plan);
 
-// Refuses the `pre_start` steps of a new service whose image has a VOLUME without a name, because
-// only the service's first task creates that volume. `request` has the plan's services, in order.
+// Refuses the `pre_start` steps of a new service whose image has a VOLUME without a name, unless
+// they stage that volume. `request` has the plan's services, in order.
 void CheckImageVolumesOfSteps(const swarmd::v1::DataPlanRequest& request, Plan* plan);
 
 }  // namespace swarm::ctl

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/flags.h"
+#include "conditions/node_report.h"
 #include "constraint/needs.h"
 #include "model/service.h"
 #include "output/words.h"
@@ -83,7 +84,7 @@ using PreStartRuns = std::map<std::string, std::uint64_t>;
 
 std::string_view RunNumberOf(const pb::Service& service) {
   const std::string_view value = model::Of(service).Value(option::kPreStart);
-  return value.substr(0, value.find(volumes::kBeforeFirstReplica));
+  return value.substr(0, value.find(':'));
 }
 
 // Returns the stored values of that label. The highest value counts, because a deployment may have
@@ -303,28 +304,46 @@ class Planner {
     if (step->stored != nullptr && RunNumberOf(*step->stored) == run) {
       // Dropping the mark would run the job again.
       run = model::Of(*step->stored).Value(option::kPreStart);
-    } else if (step->key != service.pre_start_of && PrecedesFirstReplica(service)) {
-      run += volumes::kBeforeFirstReplica;
+    } else if (const auto* owner = NewOwnerOf(service);
+               owner != nullptr && step->key != service.pre_start_of &&
+               (HaveSameImage(owner->spec, service.spec) ||
+                rollout::HaveSameTag(owner->spec, service.spec))) {
+      run += CanStage(*owner)
+                 ? volumes::Staging{owner->spec.annotations().name(), service.lent_paths}.ToString()
+                 : std::string(volumes::kBeforeFirstReplica);
     }
     option::kPreStart.Set(step->spec.mutable_task()->mutable_container()->mutable_labels(), run);
   }
 
-  bool PrecedesFirstReplica(const convert::StackService& job) const {
+  // Returns the step's service if that will get its only replica with this deployment, or null.
+  const convert::StackService* NewOwnerOf(const convert::StackService& job) const {
     const auto owner = std::ranges::find(stack_.services, job.pre_start_of,
                                          [](const auto& one) { return one.first; });
-    if (owner == stack_.services.end()) return false;
+    if (owner == stack_.services.end()) return nullptr;
     const pb::ServiceSpec& wanted = owner->second.spec;
     const auto is_owner = [&wanted](const pb::Service& stored) {
       return NameOf(stored) == wanted.annotations().name();
     };
     // Compose promises a step no anonymous volume of a service with several replicas.
-    return wanted.replicated().replicas() == 1 && !model::Of(wanted).IsDisposable() &&
-           (HaveSameImage(wanted, job.spec) || rollout::HaveSameTag(wanted, job.spec)) &&
-           std::ranges::none_of(state_.services.services(), is_owner);
+    const bool is_new = wanted.replicated().replicas() == 1 && !model::Of(wanted).IsDisposable() &&
+                        std::ranges::none_of(state_.services.services(), is_owner);
+    return is_new ? &owner->second : nullptr;
   }
 
-  // A node creates an anonymous volume with its service's first task, which starts after the steps.
+  // Staged volumes (volumes/staged_volumes.h) reach only a replica on the node of its steps.
+  bool CanStage(const convert::StackService& owner) const {
+    const auto stages = [](const pb::Node& node) {
+      return node.status().state() == pb::NodeStatus::DOWN ||
+             !conditions::ValueOf(node.description(), conditions::NodeFact::kFeatures).empty();
+    };
+    return owner.is_filled_by_steps && std::ranges::all_of(facts_.nodes, stages) &&
+           (facts_.nodes.size() == 1 || model::Of(owner.spec).Has(option::kProjectNode));
+  }
+
+  // Unless it is staged, an anonymous volume is created by its service's task, after the steps.
   void CheckVolumesOfStep(const convert::StackService& service, const ServiceStep& step) {
+    if (!model::Of(step.spec).Has(option::kStepOf)) return;
+    if (const auto* owner = NewOwnerOf(service); owner != nullptr && CanStage(*owner)) return;
     for (const std::string& path : service.lent_paths) {
       const std::string owner = convert::ServiceName(stack_.name, service.pre_start_of);
       const auto has_it = [&](const pb::Service& stored) {
