@@ -62,7 +62,9 @@ pb::NetworkSpec OnEngine(pb::NetworkSpec spec, std::string_view node_id,
   return spec;
 }
 
-// Whether containers see an overlay as they would see a bridge with this option.
+constexpr std::string_view kBridgeOption = "com.docker.network.bridge.";
+
+// Whether containers and the machine see an overlay as they would see a bridge with this option.
 bool IsTrueOfOverlay(const std::string& option, const std::string& value) {
   // Engines accept these spellings of a boolean.
   const std::string word = base::ToLower(value);
@@ -71,8 +73,20 @@ bool IsTrueOfOverlay(const std::string& option, const std::string& value) {
   if (option == "default_bridge" || option == "inhibit_ipv4")
     return word == "false" || word == "f" || word == "0";
   if (option.starts_with("gateway_mode_")) return value == "nat";
-  if (option == "host_binding_ipv4") return value == "0.0.0.0";
-  return option == "name";
+  return option == "host_binding_ipv4" && value == "0.0.0.0";
+}
+
+// Returns what to do instead of a driver option that only a bridge obeys, or "".
+std::string_view CureForOption(const std::string& name, const std::string& value) {
+  const std::string option = name.substr(name.rfind('.') + 1);
+  if (name.starts_with(kBridgeOption) && option == "name")
+    return "the machine gets no such interface, so remove it, and change the firewall rules that "
+           "name it";
+  if (name.starts_with(kBridgeOption) && !IsTrueOfOverlay(option, value))
+    return "use `internal`, separate networks, or addresses under `ports`";
+  const bool has_effect = name.starts_with("com.docker.network.host_ipv") ||
+                          (name == "com.docker.network.container_iface_prefix" && value != "eth");
+  return has_effect ? "remove it" : "";
 }
 
 }  // namespace
@@ -280,6 +294,7 @@ const EngineNetwork* NetworkPlanner::FindOnEngine(const std::string& where, cons
 // services, and across nodes only an overlay does that. If no node supports overlays, this function
 // keeps the driver and warns.
 pb::NetworkSpec NetworkPlanner::ForCluster(const std::string& where, pb::NetworkSpec spec) {
+  if (DriverOfNetworkSpec(spec) == kOverlayDriver) CheckOverlayOptions(where, spec);
   if (spec.driver_config().name() != "bridge") return spec;
   const auto lacks_overlay = [](const pb::Node& node) {
     return node.has_description() && !constraint::HasPlugin(node, "Network", "overlay");
@@ -291,20 +306,23 @@ pb::NetworkSpec NetworkPlanner::ForCluster(const std::string& where, pb::Network
     return spec;
   }
   spec.mutable_driver_config()->set_name("overlay");
+  CheckOverlayOptions(where, spec);
   auto& options = *spec.mutable_driver_config()->mutable_options();
-  std::set<std::string> dropped;
-  for (const auto& option : options) {
-    if (option.first.starts_with("com.docker.network.bridge.")) dropped.insert(option.first);
-  }
-  for (const std::string& name : dropped) {
-    if (!IsTrueOfOverlay(name.substr(name.rfind('.') + 1), options.at(name))) {
-      Refuse(where, name +
-                        " cannot work, because the network is an overlay in a cluster; use "
-                        "`internal`, separate networks, or addresses under `ports`");
-    }
-    options.erase(name);
-  }
+  for (auto one = options.begin(); one != options.end();)
+    one = one->first.starts_with(kBridgeOption) ? options.erase(one) : std::next(one);
   return spec;
+}
+
+// Under Compose, a network without a driver is a bridge too.
+void NetworkPlanner::CheckOverlayOptions(const std::string& where, const pb::NetworkSpec& spec) {
+  const auto& given = spec.driver_config().options();
+  for (const auto& [name, value] : std::map<std::string, std::string>(given.begin(), given.end())) {
+    if (const std::string_view cure = CureForOption(name, value); !cure.empty()) {
+      Refuse(where,
+             fmt::format("{} cannot work, because the network is an overlay in a cluster; {}", name,
+                         cure));
+    }
+  }
 }
 
 void NetworkPlanner::Link(ServiceStep* step) {

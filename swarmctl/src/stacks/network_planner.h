@@ -48,6 +48,7 @@ class NetworkPlanner {
   void Create(const std::string& where, pb::NetworkSpec spec);
 
   pb::NetworkSpec ForCluster(const std::string& where, pb::NetworkSpec spec);
+  void CheckOverlayOptions(const std::string& where, const pb::NetworkSpec& spec);
   const EngineNetwork* FindOnEngine(const std::string& where, const std::string& name,
                                     bool only_shared);
   // Maps the fixed addresses on the network to the names of their services.

@@ -109,11 +109,17 @@ TEST_F(PlanTest, AnOptionOfABridgeThatAnOverlayLacksIsRefused) {
                    "{com.docker.network.bridge." + option + "}}}")
         .errors;
   };
-  for (const char* same : {"name: br-shop", "enable_icc: 1", "enable_ip_masquerade: 'True'",
+  for (const char* same : {"enable_icc: 1", "enable_ip_masquerade: 'True'",
                            "gateway_mode_ipv4: nat", "inhibit_ipv4: 'false'"}) {
     EXPECT_THAT(errors(same), IsEmpty()) << same;
   }
   EXPECT_THAT(errors("enable_icc: 'false'"), ElementsAre(HasSubstr("enable_icc cannot work")));
+  EXPECT_THAT(errors("name: br-shop"), ElementsAre(HasSubstr("no such interface")));
+  for (const std::string option : {"bridge.name", "bridge.enable_icc", "host_ipv4"}) {
+    const std::string network = "{driver_opts: {com.docker.network." + option + ": x}}";
+    EXPECT_THAT(PlanFor(Web("") + "networks: {default: " + network + "}").errors,
+                ElementsAre(HasSubstr(option + " cannot work")));
+  }
 }
 
 TEST_F(PlanTest, ABridgeBecomesAnOverlayUnlessItExists) {
@@ -255,6 +261,20 @@ TEST_F(PlanTest, AStepCannotUseAVolumeOfTheImageThatDoesNotExistYet) {
   EXPECT_THAT(errors("volumes: ['/srv/d:/data'], pre_start: [{command: a}]"), IsEmpty());
   Store(Web(""));
   EXPECT_THAT(errors("pre_start: [{command: a}]"), IsEmpty());
+}
+
+TEST_F(PlanTest, TheStepsOfANewServiceStageItsAnonymousVolumesOnItsNode) {
+  (*AddOciNode().mutable_description()->mutable_engine()->mutable_labels())["swarm.features"] = "a";
+  const std::string file = Web("volumes: [/data], pre_start: [{image: j}]");
+  const Plan plan = PlanFor(file);
+  EXPECT_THAT(plan.errors, IsEmpty());
+  EXPECT_THAT(std::string(model::Of(plan.services.front().spec).Value(option::kPreStart)),
+              testing::EndsWith(":for:s_web:/data"));
+  state_.facts.nodes.push_back(state_.facts.nodes.front());
+  EXPECT_THAT(PlanFor(file).errors, ElementsAre(HasSubstr("anonymous volume at /data")));
+  state_.facts.nodes.pop_back();
+  Store(file);
+  EXPECT_EQ(std::ranges::count(PlanFor(file).services, Action::kNone, &ServiceStep::action), 3);
 }
 
 TEST_F(PlanTest, AStepWithAnotherImageMayPrepareANewVolume) {
