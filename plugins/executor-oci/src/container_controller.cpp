@@ -10,6 +10,7 @@
 #include "supervisor/log_driver.h"
 #include "supervisor/network_files.h"
 #include "supervisor/task_network.h"
+#include "volumes/staged_volumes.h"
 #include "volumes/step_volumes.h"
 
 namespace swarm::executor_oci {
@@ -123,8 +124,11 @@ void ContainerController::WithPlan(Function<void()> then) {
 
 Status ContainerController::Plan() {
   SWARM_RETURN_IF_ERROR(volumes::CheckStepKeepsItsWrites(task_, image_->config.volumes));
-  const pb::Task task = WithSharedHostname(WithImageDefaults(task_, image_->config), core().rules(),
-                                           /*launched=*/false);
+  pb::Task staged = task_;
+  volumes::AddStagedVolumes(image_->config.volumes, &staged);
+  const pb::Task task =
+      WithSharedHostname(WithImageDefaults(staged, image_->config), core().rules(),
+                         /*launched=*/false);
   SWARM_ASSIGN_OR_RETURN(supervisor::TaskSetup setup, SetUpContainer(task, core().rules()));
   if (setup.plan.command.empty()) {
     return {Code::kInvalidArgument, "no command specified: the image " +
