@@ -3,8 +3,8 @@
 
 usage: manual.py PROGRAM VERSION FOLDER
 
-The files are FOLDER/<program>/{man,bash-completion,zsh,fish}/..., to be installed in share/. Each command has a
-page of its own: swarmctl-service-create.1.
+The files are FOLDER/<program>/{man,bash-completion,zsh,fish}/..., to be installed in share/. Each command
+has a page of its own: swarmctl-service-create.1.
 """
 import gzip
 import os
@@ -110,7 +110,8 @@ def main():
     parts, commands = write([])
     if "completion" in commands:
         script = output(program, ["completion", "bash"])
-        for shell, path in (("zsh", "zsh/vendor-completions/_%s"), ("fish", "fish/vendor_completions.d/%s.fish")):
+        for shell, path in (("zsh", "zsh/vendor-completions/_%s"),
+                            ("fish", "fish/vendor_completions.d/%s.fish")):
             target = os.path.join(share, path % name)
             os.makedirs(os.path.dirname(target), exist_ok=True)
             with open(target, "w") as file:
