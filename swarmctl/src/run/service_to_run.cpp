@@ -213,10 +213,14 @@ Result<RunSource> FindRunSource(Invocation& run, const std::string& name) {
   sources.name = run.flags.String("stack");
   const auto found = FindService(run.client, name);
   if (IsUnanswered(found.status())) return found.status();
-  // The folder is of no concern to a service of another stack.
+  // The folder is of no concern to a service of another stack, unless its name is a key there.
   if (found.ok() && NameOf(*found) == name && !names_files) {
     const auto here = compose::ReadProjectName(sources);
-    if (!here.ok() || *here != model::StackOf(*found)) return RunSource{{}, *found};
+    const auto is_key = [&] {
+      const auto files = ReadProjectFor(sources, name);
+      return files.ok() && *files && !(*files)->service.empty();
+    };
+    if (!here.ok() || (*here != model::StackOf(*found) && !is_key())) return RunSource{{}, *found};
   }
   SWARM_ASSIGN_OR_RETURN(auto project, ReadProjectFor(sources, name));
   if (project && !project->service.empty()) return RunSource{std::move(project), {}};
