@@ -178,7 +178,6 @@ class Deployment {
     // An empty list may mean that the user's grant does not cover the stack, because a grant sees
     // only the services of its own stacks.
     if (stored_.services().empty()) SWARM_RETURN_IF_ERROR(CheckGrantCovers(run_, stack_.name));
-    SWARM_RETURN_IF_ERROR(GuardVariables(stored_, &stack_));
     if (run_.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run_, stack_.name));
     SWARM_ASSIGN_OR_RETURN(facts_, ReadMountFacts(run_, stack_));
     if (run_.flags.Bool("together") && !facts_.has_data_rules())
@@ -188,6 +187,7 @@ class Deployment {
     SWARM_RETURN_IF_ERROR(AdaptMounts());
     SWARM_RETURN_IF_ERROR(AddLabels());
     SWARM_RETURN_IF_ERROR(ApplyScope(options_.scope, &stack_));
+    SWARM_RETURN_IF_ERROR(GuardVariables(stored_, &stack_));
     const ClusterTags tags = ClusterTags::Read(run_, stack_);
     if (!stack_.starts && !tags.listed().has_of_stack()) SWARM_RETURN_IF_ERROR(CheckCanStop(run_));
     SWARM_RETURN_IF_ERROR(FindComposeProject(tags.listed().of_stack()));
