@@ -28,7 +28,7 @@ class HelpTest(unittest.TestCase):
 
     def test_the_first_screen_shows_where_to_begin(self):
         self.assertRegex("\n".join(help_of("").splitlines()[:8]),
-                         r"swarmctl init .*\n  swarmctl stack deploy .*\n  swarmctl status")
+                         r"swarmctl init .*\n  swarmctl compose up .*\n  swarmctl status")
 
 
 if __name__ == "__main__":
