@@ -6,6 +6,7 @@
 #include "container_keys.h"
 #include "container_setup.h"
 #include "joined_namespaces.h"
+#include "model/service.h"
 #include "runtime_spec.h"
 #include "supervisor/log_driver.h"
 #include "supervisor/network_files.h"
@@ -50,6 +51,7 @@ Status ContainerController::Update(const pb::Task& task) noexcept {
     const bool same = task.spec().SerializeAsString() == task_.spec().SerializeAsString() &&
                       conditions::NamespaceNoteOf(task) == conditions::NamespaceNoteOf(task_);
     setup_is_current_ = setup_is_current_ && same;
+    SetGrace(model::Of(task).grace());
     task_ = std::move(task);
   });
   return Status::Ok();
