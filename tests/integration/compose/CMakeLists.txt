@@ -64,3 +64,9 @@ if(SWARM_TESTS)
   set_tests_properties(compose_exporter_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()
+
+# `swarmctl compose up`, `pull` and `build`.
+swarm_add_namespace_test(compose_up_test up_test.py integration UpTest)
+swarm_add_namespace_test(compose_images_test up_test.py integration ImagesTest)
+swarm_add_namespace_test(docker_compose_up_test up_test.py tools DockerUpTest)
+swarm_add_namespace_test(docker_compose_images_test up_test.py tools DockerImagesTest)
