@@ -42,6 +42,7 @@
 #include "stacks/takeover.h"
 #include "stacks/validate.h"
 #include "storage/local_volumes.h"
+#include "swarm/store_errors.h"
 #include "swarmd/v1/grants.calls.h"
 #include "swarmd/v1/lifecycle.calls.h"
 #include "swarmkit/v1/control.calls.h"
@@ -50,6 +51,13 @@
 
 namespace swarm::ctl {
 namespace {
+
+constexpr int kMostNameConflicts = 3;
+
+// These are SwarmKit's texts, which a Docker Engine also sends. The one for networks has no code.
+bool SaysNameIsTaken(const std::string& error) {
+  return error.contains(store_errors::kNameConflict) || error.ends_with(" already exists");
+}
 
 Result<bool> WantsToWait(Invocation& run) {
   const bool detach = run.flags.Bool("detach");
@@ -270,7 +278,7 @@ class Deployment {
     if (run_.flags.Bool("no-validate")) {
       for (const std::string& obstacle : plan_.obstacles) run_.Warn(obstacle);
     }
-    SWARM_RETURN_IF_ERROR(CheckPlan(run_, stack_.name, &plan_, builds));
+    SWARM_RETURN_IF_ERROR(CheckOrPlanAgain(builds));
     // These come last, so that the user learns of all other errors while the project still runs.
     plan_.errors = takeover_.errors;
     if (!plan_.errors.empty()) return CheckPlan(run_, stack_.name, &plan_);
@@ -298,7 +306,7 @@ class Deployment {
   Status PlanAgain() {
     SWARM_RETURN_IF_ERROR(ReadState());
     PlanChanges(run_.environment.now());
-    return CheckPlan(run_, stack_.name, &plan_);
+    return CheckOrPlanAgain();
   }
 
   bool WritesServices() const {
@@ -342,16 +350,29 @@ class Deployment {
     return Status::Ok();
   }
 
-  // Another deployment of the stack may create an object first. A new plan uses that object.
+  // A taken name is refused each time, unless another deployment of the stack has just created that
+  // object. A new plan then uses the object.
   Status WriteObjectsOrPlanAgain() {
-    constexpr int kMostAttempts = 3;
     for (int attempt = 1;; ++attempt) {
       SWARM_RETURN_IF_ERROR(KeepPayloadsOfReleases(run_.client, &plan_));
       Status written = WriteObjects(run_, &plan_);
-      if (written.code() != Code::kAlreadyExists) return written;
-      if (attempt == kMostAttempts)
-        return written.WithContext("another deployment may be changing stack " + stack_.name);
+      if (!SaysNameIsTaken(written.message()) || attempt == kMostNameConflicts) return written;
       SWARM_RETURN_IF_ERROR(PlanAgain());
+    }
+  }
+
+  // The same for the managers' check of the plan.
+  Status CheckOrPlanAgain(const PlannedBuilds& builds = {}) {
+    const std::vector<Status> complaints = run_.complaints;
+    const bool is_sound = plan_.errors.empty();
+    for (int attempt = 1;; ++attempt) {
+      Status checked = CheckPlan(run_, stack_.name, &plan_, builds);
+      if (!is_sound || std::ranges::none_of(plan_.errors, SaysNameIsTaken) ||
+          attempt == kMostNameConflicts)
+        return checked;
+      run_.complaints = complaints;
+      SWARM_RETURN_IF_ERROR(ReadState());
+      PlanChanges(run_.environment.now());
     }
   }
 
