@@ -155,8 +155,8 @@ class FirstStepsTest(Rig):
                     for key, steps in (("own", [one, two]), ("other", [two, one]))}
 
         self.deploy(project("1"))
-        self.assertEqual(self.inside("own", "cat /data/log; stat -c %u /cache").split(), ["one", "two", "7"])
-        self.assertEqual(self.inside("other", "cat /data/log; stat -c %u /cache").split(), ["two", "one", "7"])
+        for key, expected in ("own", "one\ntwo\n7\n"), ("other", "two\none\n7\n"):
+            self.assertEqual(self.inside(key, "cat /data/log; stat -c %u /cache"), expected)
         until(lambda: "pre-start" not in self.ctl("volume", "ls"))
         self.deploy(project("2"))
         self.assertEqual(self.inside("own", "cat /data/log").split(), ["one", "two"] * 2)
