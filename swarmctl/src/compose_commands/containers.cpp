@@ -38,6 +38,10 @@ ComposeContainer ContainerOfReplica(const pb::Service& service, std::vector<pb::
   out.service = &service;
   out.was_recreated = other != tasks.end();
   tasks.erase(other, tasks.end());
+  // A crash loop that is stopped ends with a task that never had a container.
+  const pb::TaskStatus& last = tasks.front().status();
+  if (tasks.size() > 1 && last.state() == pb::SHUTDOWN && !last.has_container())
+    tasks.erase(tasks.begin());
   out.tasks = std::move(tasks);
   out.name = ContainerName(out.task());
   return out;

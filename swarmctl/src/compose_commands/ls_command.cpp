@@ -62,7 +62,9 @@ Status ComposeLs(Invocation& run) {
     if (!one.IsUp() && !run.flags.Bool("all")) continue;
     ListedProject& project = projects[model::StackOf(*one.service)];
     ++project.containers[one.StateWord()];
-    const std::string_view file = model::Of(*one.service).Value(option::kDefinedIn);
+    // The label's value is "FILE#MARKS".
+    const std::string_view label = model::Of(*one.service).Value(option::kDefinedIn);
+    const std::string_view file = label.substr(0, label.rfind('#'));
     if (!file.empty()) project.files.emplace(file);
   }
   if (run.flags.Bool("quiet")) {

@@ -11,6 +11,7 @@
 #include "compose_commands/container_facts.h"
 #include "compose_commands/group.h"
 #include "compose_commands/selection.h"
+#include "convert/stack.h"
 #include "output/listing.h"
 #include "services/port_ranges.h"
 #include "stacks/cluster_state.h"
@@ -71,7 +72,7 @@ class PsRow {
         {"State", container_.StateWord()},
         {"Status", StatusText()},
         {"Health", Health() == "none" ? "" : Health()},
-        {"ExitCode", task_.status().container().exit_code()},
+        {"ExitCode", LastRun().status().container().exit_code()},
         {"Labels", PairText(LabelsOfContainer(task_), ",")},
         {"Engine", ""},
         {"Size", "0B"}};
@@ -81,6 +82,10 @@ class PsRow {
   }
 
  private:
+  const pb::Task& LastRun() const {
+    return container_.IsRestarting() ? container_.tasks[1] : task_;
+  }
+
   std::string Cut(const std::string& text, std::size_t width) const {
     return run_.flags.Bool("no-trunc") ? text : Shortened(text, width);
   }
@@ -98,7 +103,7 @@ class PsRow {
 
   std::string StatusText() const {
     if (container_.IsRestarting()) {
-      const pb::TaskStatus& last = container_.tasks[1].status();
+      const pb::TaskStatus& last = LastRun().status();
       return fmt::format("Restarting ({}) {} ago", last.container().exit_code(),
                          model::RoughDuration(AgeOf(last.timestamp())));
     }
@@ -244,8 +249,11 @@ std::vector<pb::Service> ServicesToList(const Invocation& run, const Selection& 
   std::erase_if(out, [&](const pb::Service& service) {
     const model::Service meaning = model::Of(service);
     if (meaning.IsOneOff() && !run.flags.Bool("all")) return true;
-    if (!run.arguments.empty())
-      return !std::ranges::contains(run.arguments, model::KeyInCompose(meaning));
+    const auto is_meant = [&](const std::string& key) {
+      return convert::ServiceName(selection.stack, key) ==
+             convert::ServiceName(selection.stack, std::string(model::KeyInCompose(meaning)));
+    };
+    if (!run.arguments.empty()) return std::ranges::none_of(run.arguments, is_meant);
     return run.flags.Given("orphans") && !run.flags.Bool("orphans") &&
            std::ranges::contains(selection.orphans, service.id(), &pb::Service::id);
   });
@@ -254,7 +262,12 @@ std::vector<pb::Service> ServicesToList(const Invocation& run, const Selection& 
 
 Status ComposePs(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> states, WantedStates(run));
-  SWARM_ASSIGN_OR_RETURN(const Selection selection, SelectServices(run, run.arguments));
+  SWARM_ASSIGN_OR_RETURN(const Selection selection, SelectServices(run, {}));
+  // Without the files, a service that is not deployed is no error: scripts ask whether it runs.
+  for (const std::string& key : run.arguments) {
+    if (selection.project && !selection.project->origins.services.contains(key))
+      return {Code::kNotFound, "no such service: " + Escaped(key)};
+  }
   const std::vector<pb::Service> services = ServicesToList(run, selection);
   SWARM_ASSIGN_OR_RETURN(auto containers, ListContainers(run.client, services));
   std::erase_if(containers, [&](const ComposeContainer& one) {

@@ -63,7 +63,11 @@ Result<Selection> SelectServices(Invocation& run, const std::vector<std::string>
   for (const pb::Service& service : stored.services()) {
     if (model::Of(service).IsOneOff()) continue;
     const bool is_active = !out.project || active.contains(NameOf(service));
-    if (keys.empty() ? is_active : std::ranges::contains(keys, ServiceKey(service))) {
+    // A dot in a key is a hyphen in the service's name.
+    const auto is_named = [&](const std::string& key) {
+      return convert::ServiceName(out.stack, key) == NameOf(service);
+    };
+    if (keys.empty() ? is_active : std::ranges::any_of(keys, is_named)) {
       out.services.push_back(service);
     } else if (!is_active && !is_known(ServiceKey(service))) {
       out.orphans.push_back(service);

@@ -4,6 +4,7 @@
 #include "../fake_manager.h"
 #include "../objects.h"
 #include "base/json.h"
+#include "conditions/task_status.h"
 #include "output/words.h"
 #include "services/port_ranges.h"
 #include "swarmd/v1/images.pb.h"
@@ -120,6 +121,17 @@ TEST_F(ComposeViewsTest, EachReplicaIsOneContainer) {
   EXPECT_EQ(Compose("ps --filter name=x").exit_code, 1);
   EXPECT_THAT(Compose("ls -a").out, HasSubstr("exited(1), restarting(1), running(1)"));
   EXPECT_EQ(Compose("ls -q --filter name=^hop").out, "");
+}
+
+TEST_F(ComposeViewsTest, PsShowsAnUnhealthyTaskAndTheLastExitOfAStoppedCrashLoop) {
+  AddTask("w", "web", 1, pb::STARTING)
+      .mutable_status()
+      ->set_err(conditions::TextOf(conditions::TaskReason::kUnhealthySinceStart));
+  AddTask("crashed", "db", 1, pb::FAILED);
+  AddTask("unstarted", "db", 1, pb::SHUTDOWN).mutable_status()->clear_container();
+  EXPECT_EQ(Compose("ps -a --format {{.ExitCode}}:{{.Health}}").out, "3:\n0:unhealthy\n");
+  EXPECT_THAT(Compose("ps web").out, HasSubstr("Up 5 seconds (unhealthy)"));
+  EXPECT_EQ(Compose("ps -q other").exit_code, 0);
 }
 
 TEST_F(ComposeViewsTest, ImagesAndPortsAreThoseOfTheContainers) {

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/strings.h"
+#include "conditions/task_status.h"
 
 namespace swarm::model {
 namespace {
@@ -74,6 +75,13 @@ const char* WordOf(ContainerState state) {
 
 std::string_view ContainerHealth(const pb::Task& task, ContainerState state, bool has_check) {
   if (!has_check || state != ContainerState::kRunning) return "none";
+  using conditions::TaskReason;
+  const TaskReason reason = conditions::ReasonOfError(task.status().err());
+  // A task that has passed its health check may still be unready because its port is closed.
+  const bool has_failed_check = task.status().state() == pb::RUNNING
+                                    ? reason == TaskReason::kUnhealthyButKept
+                                    : reason == TaskReason::kUnhealthySinceStart;
+  if (has_failed_check) return "unhealthy";
   return task.status().state() == pb::RUNNING ? "healthy" : "starting";
 }
 
@@ -89,7 +97,7 @@ std::string ContainerStatusText(const pb::Task& task, ContainerState state, std:
       return fmt::format("Dead (node {} went down)", node_name);
     default:
       if (health == "none") return "Up " + since;
-      return "Up " + since + (health == "healthy" ? " (healthy)" : " (health: starting)");
+      return fmt::format("Up {} ({}{})", since, health == "starting" ? "health: " : "", health);
   }
 }
 

@@ -37,8 +37,7 @@ struct TaskContainer {
   State state() const;
   // Returns "running" and so on.
   const char* StateWord() const;
-  // Returns "starting", "healthy" or "none". There is no "unhealthy", because such a task is
-  // stopped.
+  // Returns "starting", "healthy", "unhealthy" or "none".
   std::string_view Health() const;
   // Returns the node's host name, or else its ID.
   const std::string& NodeName() const;

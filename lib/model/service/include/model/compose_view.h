@@ -35,7 +35,7 @@ enum class ContainerState : std::uint8_t { kCreated, kRunning, kExited, kDead };
 ContainerState ContainerStateOf(const pb::Task& task, bool node_is_down);
 // Returns "running" and so on.
 const char* WordOf(ContainerState state);
-// Returns "starting", "healthy" or "none". There is no "unhealthy", because such a task is stopped.
+// Returns "starting", "healthy", "unhealthy" or "none".
 std::string_view ContainerHealth(const pb::Task& task, ContainerState state, bool has_check);
 // Returns a text such as "Up 5 minutes (healthy)". `age` is the time since the task's last status.
 std::string ContainerStatusText(const pb::Task& task, ContainerState state, std::string_view health,
