@@ -14,6 +14,7 @@
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
+#include "volumes/staged_volumes.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -271,6 +272,11 @@ TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::s
 bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolume& listed,
                 WallTime now) {
   if (listed.in_use() || store.Get<pb::Service>(listed.slot().service_id())) return false;
+  // A staged volume lasts as long as the jobs of its steps, even if it is empty.
+  if (const std::string owner = volumes::ServiceOfStaged(listed); !owner.empty()) {
+    const auto steps = store.Find<pb::Service>(By::NamePrefix(owner + "-pre-start-"));
+    return steps.ok() && steps->empty();
+  }
   const Copy copy = GetCopy(store, listed.name(), node_id).value_or(Copy());
   // A copy that a restore has retained must not expire once it is current again.
   if (listed.kind() != NodeVolume::SLOT && (IsCurrent(copy) || !copy.has_expires_at()))

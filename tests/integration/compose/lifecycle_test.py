@@ -160,6 +160,12 @@ class FirstStepsTest(Rig):
         until(lambda: "pre-start" not in self.ctl("volume", "ls"))
         self.deploy(project("2"))
         self.assertEqual(self.inside("own", "cat /data/log").split(), ["one", "two"] * 2)
+        # What the steps of a failed first deployment have written ends with the stack.
+        failing = [{"command": ["sh", "-c", "touch /data/half; exit 1"]}]
+        self.deploy({"late": service("true", image="notes:1", restart="always", pre_start=failing)}, code=255)
+        until(lambda: "pre-start" in self.ctl("volume", "ls"))
+        self.ctl("stack", "rm", "shop")
+        until(lambda: "pre-start" not in self.ctl("volume", "ls"))
 
 
 class FailureTest(Rig):

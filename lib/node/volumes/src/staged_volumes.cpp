@@ -8,12 +8,14 @@
 namespace swarm::volumes {
 namespace {
 
+constexpr std::string_view kStagedId = "pre-start/";
+
 // A staged volume belongs to a slot of no service. Its name begins with the task's own stack, so a
 // task cannot reach the volumes of another stack by naming one of its services.
 pb::Mount StagedMount(const std::string& service, const std::string& target, const pb::Task& task) {
   const std::string& stack = model::StackOf(task);
   pb::Task slot;
-  slot.set_service_id("pre-start/" + service);
+  slot.set_service_id(std::string(kStagedId) + service);
   slot.set_slot(1);
   slot.mutable_service_annotations()->set_name(stack + "_pre-start");
   model::SetStack(stack, slot.mutable_service_annotations()->mutable_labels());
@@ -36,6 +38,11 @@ void AddStagedVolumes(const std::vector<std::string>& image_volumes, pb::Task* t
     *task->mutable_spec()->mutable_container()->add_mounts() =
         StagedMount(staging->service, path, *task);
   }
+}
+
+std::string ServiceOfStaged(const NodeVolume& volume) {
+  const std::string& id = volume.slot().service_id();
+  return id.starts_with(kStagedId) ? id.substr(kStagedId.size()) : "";
 }
 
 bool IsStagedFor(const NodeVolume& volume, const std::string& service, const pb::Task& task) {

@@ -14,6 +14,8 @@ namespace swarm::volumes {
 // If the task is a step with a Staging (step_volumes.h), mounts a staged volume at each of its
 // paths and `image_volumes` at which nothing is mounted.
 void AddStagedVolumes(const std::vector<std::string>& image_volumes, pb::Task* task);
+// Returns the name of the service for which the volume claims to be staged, or "".
+std::string ServiceOfStaged(const NodeVolume& volume);
 // Whether the volume is staged for the service with that name in the stack of `task`.
 bool IsStagedFor(const NodeVolume& volume, const std::string& service, const pb::Task& task);
 
