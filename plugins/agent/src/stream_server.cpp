@@ -97,7 +97,7 @@ Status StreamServer::Open(const task_link::Request& first) {
   }
   if (first.has_signal()) {
     SWARM_ASSIGN_OR_RETURN(auto* task,
-                           InterfaceOf<task_io::TaskProcesses>(controller, id, "signal it"));
+                           InterfaceOf<task_io::TaskSignals>(controller, id, "signal it"));
     task->Signal(static_cast<int>(first.signal().number()),
                  Bind(parts_.weak_loop, weak_from_this(),
                       [this](const Status& sent) { OnSignalled(sent); }));

@@ -87,6 +87,18 @@ void AskProcesses(const RunningContainer& container,
                });
 }
 
+void SignalContainer(const RunningContainer& container, int number, Function<void(Status)> done) {
+  SendDetached(
+      *container.client,
+      engine::Request::Post(container.Path("/kill")).Query("signal", std::to_string(number)),
+      [done = std::move(done)](const engine::Reply& reply) mutable {
+        if (reply.failure == engine::Failure::kNotFound ||
+            reply.failure == engine::Failure::kConflict)
+          return done(task_io::NotRunning());
+        done(reply.ok() ? Status::Ok() : AccessFailure(reply));
+      });
+}
+
 Status AccessFailure(const engine::Reply& reply) {
   if (reply.engine_message.empty()) return reply.status;
   return {reply.status.code(), reply.engine_message};

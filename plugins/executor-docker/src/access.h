@@ -55,6 +55,7 @@ void AskUsage(const RunningContainer& container, std::int64_t memory_limit,
               Function<void(Result<TaskUsage>)> done);
 void AskProcesses(const RunningContainer& container,
                   Function<void(Result<task_io::ProcessTable>)> done);
+void SignalContainer(const RunningContainer& container, int number, Function<void(Status)> done);
 // Parses the response to GET /containers/ID/stats. Omits the memory limit, because the engine
 // reports the machine's memory if there is no limit.
 Result<TaskUsage> ParseUsage(const nlohmann::json& stats);

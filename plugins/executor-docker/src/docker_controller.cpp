@@ -198,6 +198,14 @@ void DockerController::DescribeProcesses(
   });
 }
 
+void DockerController::Signal(int number, Function<void(Status)> done) noexcept {
+  Post([this, number, done = std::move(done)]() mutable {
+    const auto container = core_->Running(*handle_);
+    if (!container.ok()) return done(container.status());
+    SignalContainer(*container, number, std::move(done));
+  });
+}
+
 void DockerController::Usage(Function<void(Result<TaskUsage>)> done) noexcept {
   Post([this, done = std::move(done)]() mutable {
     const auto container = core_->Running(*handle_);

@@ -10,6 +10,7 @@
 #include "task_io/attachable.h"
 #include "task_io/privileged_exec.h"
 #include "task_io/process_table.h"
+#include "task_io/processes.h"
 #include "task_io/restartable.h"
 #include "task_io/user_files.h"
 #include "task_output/removes_at_stop.h"
@@ -28,6 +29,7 @@ class DockerController final : public ControllerBase,
                                public task_io::PrivilegedExec,
                                public task_io::ProcessTableSource,
                                public task_io::Restartable,
+                               public task_io::TaskSignals,
                                public task_io::UserFiles,
                                public UsageSource {
  public:
@@ -50,6 +52,7 @@ class DockerController final : public ControllerBase,
   void WriteUserFiles(std::string folder, StreamOpened opened) noexcept override;
   void ConnectPort(std::uint16_t port, StreamOpened opened) noexcept override;
   void DescribeProcesses(Function<void(Result<task_io::ProcessTable>)> done) noexcept override;
+  void Signal(int number, Function<void(Status)> done) noexcept override;
   void Usage(Function<void(Result<TaskUsage>)> done) noexcept override;
   void ForgetRun(Function<void(Status)> done) noexcept override;
 

@@ -333,6 +333,7 @@ Result<bool> SignalServices(Invocation& run, const std::vector<pb::Service>& ser
   if (signal == SIGKILL)
     SWARM_RETURN_IF_ERROR(
         StopServices(run, signalled, {}, [](const pb::Service&, std::string_view) {}));
+  if (!run.complaints.empty()) return true;
   for (const pb::Service& service : signalled) report(service, "Killed");
   return !signalled.empty();
 }

@@ -168,7 +168,10 @@ std::string CountsText(const pb::Service& service, const task_counts::Counts& co
 }
 
 std::string ReplicasText(const pb::Service& service, const task_counts::Counts& counts) {
-  return (service.spec().has_global() ? "global " : "") + CountsText(service, counts);
+  const model::Service meaning = model::Of(service);
+  if (meaning.IsStopped() && !service.spec().has_replicated()) return "stopped";
+  return (service.spec().has_global() ? "global " : "") + CountsText(service, counts) +
+         (meaning.IsStopped() ? " stopped" : "");
 }
 
 std::string NextRunText(const ServiceReport& report, WallTime now) {

@@ -73,8 +73,11 @@ Status ListStacks(Invocation& run) {
   const bool all_healthy =
       std::ranges::none_of(rows, task_counts::NeedsAttention, &StackRow::state);
   const Column::Use use = all_healthy ? Column::Use::kField : Column::Use::kShown;
-  ShowRows(run, form, rows, ListTable(), {"Name", "Services", {"State", use}, {"Problem", use}},
-           [](const StackRow& row) {
+  const bool any_stopped = std::ranges::any_of(
+      services, [](const pb::Service* service) { return model::Of(*service).IsStopped(); });
+  const Column::Use state_use = any_stopped ? Column::Use::kShown : use;
+  ShowRows(run, form, rows, ListTable(),
+           {"Name", "Services", {"State", state_use}, {"Problem", use}}, [](const StackRow& row) {
              return std::vector<std::string>{row.name, std::to_string(row.services),
                                              task_counts::StateName(row.state), row.problem};
            });

@@ -43,6 +43,10 @@ swarm_add_namespace_test(docker_compose_failure_test lifecycle_test.py tools Doc
 # Secrets that get a new value, and variables that the cluster stores.
 swarm_add_namespace_test(stored_values_test stored_values_test.py integration StoredValuesTest)
 
+# Stopping, starting, signalling and removing.
+swarm_add_namespace_test(compose_stop_test stop_test.py integration StopTest)
+swarm_add_namespace_test(docker_compose_stop_test stop_test.py tools DockerStopTest)
+
 # Fixed addresses, changed and shared networks, and what Docker's socket shows of a stack.
 swarm_add_namespace_test(stack_networks_test networks_test.py integration NetworksTest)
 swarm_add_namespace_test(docker_stack_networks_test networks_test.py tools DockerNetworksTest)
