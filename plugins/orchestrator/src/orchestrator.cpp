@@ -96,7 +96,8 @@ void Orchestrator::OnScanned(const TaskPtr& task, const View& view) {
   const bool sound =
       IsJob(mode) || (!IsTerminal(task->status.state) &&
                       (task->node_id.empty() || findings_.sound_nodes.contains(task->node_id)));
-  if (!sound || task->desired_state == pb::READY || slots::MustFollowOwner(*task, view))
+  if (!sound || task->desired_state == pb::READY || slots::MustFollowOwner(*task, view) ||
+      slots::EndedBySignal(*task))
     findings_.to_repair.emplace_back(task, mode);
 }
 

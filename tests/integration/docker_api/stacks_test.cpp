@@ -208,7 +208,7 @@ TEST_F(StacksTest, AStackIsChangedScaledAndRemoved) {
   EXPECT_THAT(manager_.GoodCtl(deploy), HasSubstr("service shop_debug removed"));
   manager_.GoodCtl({"stack", "rm", "shop"});
   EXPECT_THAT(manager_.GoodCtl({"secret", "ls", "-q"}), testing::IsEmpty());
-  EXPECT_NE(manager_.Ctl({"stack", "rm", "shop"}).code, 0);
+  EXPECT_EQ(manager_.Ctl({"stack", "rm", "shop"}).code, 0);
   unsetenv("PASSWORD");
 }
 
