@@ -34,6 +34,12 @@ void SortEntries(config::Node* map) {
   std::ranges::stable_sort(map->entries, {}, &config::Entry::key);
 }
 
+void PutFirst(std::initializer_list<std::string_view> keys, config::Node* map) {
+  std::ranges::stable_sort(map->entries, {}, [keys](const config::Entry& entry) {
+    return std::ranges::find(keys, entry.key);
+  });
+}
+
 // Gives each value below a map of the schema the spelling that Compose prints.
 class Respeller {
  public:
@@ -60,9 +66,21 @@ class Respeller {
     for (config::Entry& named : node->entries) Map(&named.value, key);
     for (config::Node& item : node->items) {
       Map(&item, key);
-      if (key.shape == Shape::kMounts && ScalarOf(item, "type") == "bind")
-        Paths(item.Find("source"));
+      if (key.shape == Shape::kPorts) Port(&item);
+      if (key.shape == Shape::kMounts) Mount(&item);
     }
+  }
+
+  static void Port(config::Node* port) {
+    if (config::Node* published = port->Find("published")) published->quoted = true;
+    PutFirst({"name", "mode", "host_ip", "target", "published", "protocol"}, port);
+  }
+
+  void Mount(config::Node* mount) const {
+    const std::string type = ScalarOf(*mount, "type");
+    if (type == "bind") Paths(mount->Find("source"));
+    if (type == "volume") SetDefault(mount, "volume", EmptyNode(YamlKind::kMap, mount->place));
+    PutFirst({"type", "source", "target", "read_only"}, mount);
   }
 
   void Scalar(config::Node* node, const compose::Schema& key) const {
