@@ -750,6 +750,9 @@ TEST_F(SwarmAndEngineTest, APruneSparesAnEnginesVolumeThatAServiceNames) {
   EngineAnswers("DELETE /volumes/db", 204, "");
   EngineAnswers("DELETE /volumes/old", 204, "");
   EXPECT_EQ(Pruned("/v1.41/volumes/prune"), R"(["old"])");
+  SetCopies(R"(volumes { volume { name: "db" executor: "docker" } node_id: "me" stack: "gone" })");
+  EXPECT_EQ(Pruned("/v1.41/volumes/prune"), R"(["old"])");
+  EXPECT_EQ(Pruned(R"(/volumes/prune?filters={"all":["true"]})"), R"(["by the engine"])");
   Fail("ListLocalVolumes", Code::kUnavailable, "no leader");
   Expect(503, "POST /v1.41/volumes/prune");
   EXPECT_EQ(Pruned("/volumes/prune"), R"(["by the engine"])");

@@ -18,10 +18,20 @@ namespace {
 // From this version of the API on, named volumes stay unless there is the filter `all`.
 constexpr int kPruneKeepsNamedVolumes = 42;
 
+bool IsDataOfService(const LocalVolume& copy) {
+  return !copy.claims().empty() || !copy.stack().empty();
+}
+
 struct VolumePrune {
   Filters filters;
   bool all = false;
+  bool asks_for_all = false;  // by the filter, not merely by an old version of the API
   Json report = base::ParseJson(R"({"VolumesDeleted":[],"SpaceReclaimed":0})");
+
+  // Whether an engine's volume stays, whatever Docker's rule says.
+  bool Spares(const LocalVolume& copy) const {
+    return IsNeeded(copy) || (all && !asks_for_all && IsDataOfService(copy));
+  }
 
   // Applies Docker's prune rule to an unused volume. A volume with a driver or options is kept,
   // because its data lies elsewhere.
@@ -49,8 +59,8 @@ Result<VolumePrune> ReadVolumePrune(const Request& request) {
   SWARM_ASSIGN_OR_RETURN(prune.filters,
                          Filters::Read(request.Query("filters"), {"all", "label", "label!"}));
   SWARM_RETURN_IF_ERROR(prune.filters.CheckFlag("all"));
-  const bool all = !prune.filters.FitsFlag("all", false);
-  prune.all = all || ApiVersion(request) < kPruneKeepsNamedVolumes;
+  prune.asks_for_all = !prune.filters.FitsFlag("all", false);
+  prune.all = prune.asks_for_all || ApiVersion(request) < kPruneKeepsNamedVolumes;
   return prune;
 }
 
@@ -75,7 +85,7 @@ Async<Status> PruneEnginesByName(Api& api, const std::vector<LocalVolume>& copie
       const auto found = known.find(reply.engine->node_id() + "/" + name);
       const LocalVolume& copy =
           found != known.end() ? *found->second : LocalVolume::default_instance();
-      if (IsNeeded(copy) || !prune->ShouldRemove(volume)) continue;
+      if (prune->Spares(copy) || !prune->ShouldRemove(volume)) continue;
       const Request remove = MakeRequest("DELETE", "/volumes/" + name);
       const engine::Reply removed = co_await reply.engine->Send(remove, kLongTimeout);
       if (removed.ok()) prune->AddToReport(name, copy);
@@ -97,8 +107,8 @@ AsyncResponse PruneVolumes(Api& api, const Call& call) {
     const std::string node_id = api.engines.pooled() ? "" : self;
     SWARM_CO_ASSIGN_OR_RETURN(listed, co_await ListCopies(api, "", node_id, true));
   }
-  const auto at_risk = [&api](const LocalVolume& copy) {
-    return IsNeeded(copy) && IsInEngines(api, copy);
+  const auto at_risk = [&api, &prune](const LocalVolume& copy) {
+    return prune.Spares(copy) && IsInEngines(api, copy);
   };
   if (std::ranges::any_of(listed.copies, at_risk)) {
     SWARM_CO_RETURN_IF_ERROR(co_await PruneEnginesByName(api, listed.copies, &prune));
@@ -108,7 +118,7 @@ AsyncResponse PruneVolumes(Api& api, const Call& call) {
   for (const LocalVolume& copy : listed.copies) {
     if (copy.node_id() != self || IsNeeded(copy) || IsInEngines(api, copy)) continue;
     // A nightly prune must not delete a stack's data between its removal and its next deployment.
-    if (!copy.claims().empty() || !copy.stack().empty()) continue;
+    if (IsDataOfService(copy)) continue;
     // Keep an unlabelled volume with data. Release 0.2.0 stored no labels, so the volume may belong
     // to a stack.
     const bool empty = copy.volume().has_size() && copy.volume().size().entries() == 0;
