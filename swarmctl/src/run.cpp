@@ -66,11 +66,9 @@ class Session {
     std::vector<FlagSpec> specs = global_;
     specs.push_back({"help", 'h', FlagKind::kBool, "", ""});
     Flags flags(std::move(specs));
-    const std::vector<std::string> own_words(
-        arguments_.begin() + static_cast<std::ptrdiff_t>(std::min(leading, arguments_.size())),
-        arguments_.end());
+    const std::vector<std::string> typed = arguments_;
     const Status bad = ParseFlags(leading, &flags);
-    if (!bad.ok()) return Fail(bad.message() + MisplacedFlagHint(path_, own_words), true);
+    if (!bad.ok()) return Fail(bad.message() + ComposeFlagHint(path_, typed), true);
     if (flags.Given("help") && flags.Bool("help")) return Help();
     if (!path_.back()->run) return Help();
     for (const std::string& argument : arguments_) {

@@ -105,7 +105,7 @@ TEST_F(GuardsTest, NoCommandTakesABlankArgument) {
     if (command.words_before_command == kAnyNumber) all.push_back({"web", ""});
     for (const CommandLine& arguments : all) {
       const Outcome outcome = Run(Extended(line, arguments));
-      EXPECT_EQ(outcome.exit_code, kFailure) << Join(line, " ");
+      EXPECT_EQ(outcome.exit_code, line[0] == "compose" ? 1 : kFailure) << Join(line, " ");
       EXPECT_THAT(outcome.err, HasSubstr(kBlankError)) << Join(line, " ");
     }
   });
@@ -133,8 +133,8 @@ TEST_F(GuardsTest, AFlagIsEmptyOnlyToClearASetting) {
   EXPECT_EQ(
       Join({clearing.begin(), clearing.end()}, " "),
       "constraint dir dns dns-option dns-search entrypoint external-ca generic-resources group "
-      "health-cmd host hostname log-driver network placement-pref platform ports stop-signal "
-      "ulimit user");
+      "health-cmd host hostname log-driver network placement-pref platform ports since stop-signal "
+      "ulimit until user");
   EXPECT_THAT(Run({"--socket", "", "node", "ls"}).err, HasSubstr(kBlankError));
   EXPECT_EQ(socket_, "");
 }

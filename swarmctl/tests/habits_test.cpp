@@ -122,7 +122,6 @@ TEST_F(ProjectFolderTest, CompletesWhatTheProjectAndTheClusterHave) {
 TEST_F(ProjectFolderTest, CompletesTheLinesOfCompose) {
   EXPECT_THAT(Complete({"compose", "-f", "other.yaml", "lo"}), HasSubstr("logs\t"));
   EXPECT_THAT(Complete({"compose", "--project-n"}), HasSubstr("--project-name\t"));
-  EXPECT_EQ(Complete({"compose", "logs", "--project-n"}), "");
   EXPECT_EQ(Complete({"compose", "logs", "-f", ""}), "cache\nweb\n");
   files_["other.yaml"] = "{name: other, services: {mail: {image: a}}}";
   EXPECT_EQ(Complete({"compose", "-f", "other.yaml", "logs", ""}), "mail\n");
@@ -138,8 +137,6 @@ TEST_F(ProjectFolderTest, HabitsLeadToTheRightCommand) {
   EXPECT_THAT(Run({"login"}).err, AllOf(HasSubstr("docker login"), Not(HasSubstr("join"))));
   EXPECT_THAT(Run({"system", "prune"}).err, HasSubstr("\timage prune\n\tvolume prune\n"));
   EXPECT_THAT(Run({"stack", "deploy", "-f", "a.yaml"}).err, HasSubstr("Compose file with -c"));
-  EXPECT_THAT(Run({"compose", "logs", "-p", "a"}).err,
-              HasSubstr("swarmctl compose --project-name VALUE logs"));
   EXPECT_THAT(Run({"compose", "logs", "-f", "--wrong"}).err, Not(HasSubstr("hint")));
 }
 

@@ -169,7 +169,7 @@ TEST_F(ReleaseDayTest, TopShowsANodeAsLeaderUntilItIsDemoted) {
 
 TEST_F(ReleaseDayTest, TheHelpHasEachCommandOnce) {
   const std::string help = Run({"--help"}).out;
-  EXPECT_THAT(help, testing::HasSubstr("\nApplication Commands:\n  stack "));
+  EXPECT_THAT(help, testing::HasSubstr("\nApplication Commands:\n  compose "));
   const Command root = RootCommand("swarmctl");
   for (const Command& child : root.children) {
     const std::string row = "\n  " + child.name + " ";

@@ -93,6 +93,7 @@ class Line {
     group_flags_.Shadow(group.flags);
     // The flags before a mistake still count.
     (void)group_flags_.Parse(words);
+    flags_.append_range(group.flags);
   }
 
   const FlagSpec* Find(const std::string& word) const {

@@ -1,7 +1,6 @@
 #include "cli/help.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <set>
 
@@ -107,11 +106,6 @@ std::vector<std::string> SameWordInGroups(const Command& parent, std::string_vie
   return out;
 }
 
-bool SpellsFlag(const std::string& word, const FlagSpec& flag) {
-  return word.substr(0, word.find('=')) == "--" + flag.name ||
-         (flag.shorthand != 0 && word == std::string{'-', flag.shorthand});
-}
-
 }  // namespace
 
 std::string UsageHint(const std::vector<const Command*>& path) {
@@ -146,24 +140,16 @@ std::string UnknownCommandText(const std::vector<const Command*>& path, std::str
   return suggest(NearWords(name, names)) + otherwise;
 }
 
-std::string MisplacedFlagHint(const std::vector<const Command*>& path,
-                              const std::vector<std::string>& words) {
-  const Command& command = *path.back();
-  const auto misplaced = [&](const FlagSpec& flag) {
-    return std::ranges::any_of(words, [&](const std::string& word) {
-      const auto spells = std::bind_front(SpellsFlag, std::cref(word));
-      return spells(flag) && std::ranges::none_of(command.flags, spells);
-    });
+std::string ComposeFlagHint(const std::vector<const Command*>& path,
+                            const std::vector<std::string>& words) {
+  const auto is_of_compose = [&command = *path.back()](const std::string& word) {
+    const std::string flag = word.substr(0, word.find('='));
+    if (flag == "--file" || flag == "--project-name") return true;
+    return (flag == "-f" || flag == "-p") &&
+           !std::ranges::contains(command.flags, flag[1], &FlagSpec::shorthand);
   };
-  const Command* compose = Child(*path.front(), "compose");
-  if (path.size() < 3 || compose == nullptr) return "";
-  const auto flag = std::ranges::find_if(compose->flags, misplaced);
-  if (flag == compose->flags.end()) return "";
-  if (path[1] == compose)
-    return "\nhint: --" + flag->name +
-           " stands before the command: " + PathText({path[0], path[1]}) + " --" + flag->name +
-           (flag->kind == FlagKind::kBool ? " " : " VALUE ") + command.name;
-  if (path[1]->name != "stack" || (flag->name != "file" && flag->name != "project-name")) return "";
+  if (path.size() < 3 || path[1]->name != "stack" || std::ranges::none_of(words, is_of_compose))
+    return "";
   return "\nhint: `stack` takes a Compose file with -c, and the project's name as an argument. "
          "`swarmctl compose` takes -f and -p";
 }

@@ -18,10 +18,10 @@ std::string HelpText(const std::vector<const Command*>& path, const std::vector<
 // `otherwise` is appended unless the name is a known habit from another tool.
 std::string UnknownCommandText(const std::vector<const Command*>& path, std::string_view name,
                                const std::string& otherwise);
-// For a line whose flags were refused: says where a flag of Compose among `words` belongs. Empty,
-// or begins with a line break.
-std::string MisplacedFlagHint(const std::vector<const Command*>& path,
-                              const std::vector<std::string>& words);
+// For a line whose flags were refused: says what `stack` takes in place of Compose's -f and -p.
+// Empty, or begins with a line break.
+std::string ComposeFlagHint(const std::vector<const Command*>& path,
+                            const std::vector<std::string>& words);
 // Returns the global flags without the names and letters that a command's own flags hide.
 std::vector<FlagSpec> UnshadowedFlags(std::vector<FlagSpec> global,
                                       const std::vector<FlagSpec>& own);

@@ -22,7 +22,6 @@
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
 #include "nodes/node_summary.h"
-#include "output/meter.h"
 #include "swarmkit/v1/control.calls.h"
 
 namespace swarm::ctl {
@@ -277,9 +276,9 @@ Status AddMachines(Invocation& run) {
   const InterruptNote note = InterruptNote::ForRestOfCommand(run, "no machine was changed");
   for (std::size_t done = 0; RemoteMachine& machine : machines) {
     note.Set(
-        fmt::format("{} have joined. The setup of {} is not complete, and the machine finishes an "
+        fmt::format("the setup of {1} ({0}) is not complete, and the machine finishes an "
                     "installation that has begun; run the command again to continue",
-                    CountText(done++, machines.size(), "machines"), machine.host()));
+                    fmt::format("machine {} of {}", ++done, machines.size()), machine.host()));
     if (machines.size() > 1) machine.Say(fmt::format("Machine {} of {}", done, machines.size()));
     SWARM_RETURN_IF_ERROR(InstallOrStart(machine, folder));
     SWARM_RETURN_IF_ERROR(BringPlugins(run, machine, password));

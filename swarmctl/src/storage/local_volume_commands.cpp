@@ -199,7 +199,7 @@ Status PruneVolumes(Invocation& run) {
       "These unused volumes are kept, because they have names. To delete them too, add --all:",
       &copies);
   if (copies.empty()) {
-    run.out += "There are no unused local volumes to delete.\n";
+    run.out += "There are no local volumes to delete.\n";
     return Status::Ok();
   }
   ShowLocalVolumes(run, Form::kText, copies);
