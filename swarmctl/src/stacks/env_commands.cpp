@@ -188,7 +188,7 @@ Status ListStoredVariables(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
   SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
   SWARM_ASSIGN_OR_RETURN(auto listed, AskForVariables(run, /*needs_values=*/false));
-  for (StackVariable& one : *listed.mutable_variables()) one.clear_value();
+  for (StackVariable& one : *listed.mutable_variables()) one.set_value("<hidden>");
   if (form == Form::kJson) {
     ShowJson(run, listed.variables());
   } else if (form == Form::kIds) {

@@ -85,7 +85,7 @@ class StoredValuesTest(NamespaceCluster):
             self.ctl(*caller, "stack", "env", "get", "PASSWORD", code=255)
             self.ctl(*caller, "stack", "env", "set", "PASSWORD=hunter4", code=255)
             self.assertIn("PASSWORD must be set", self.ctl(*caller, "stack", "config", code=255))
-        records = self.ctl("audit", "ls", "--format", "json")
+        records = self.ctl("audit", "--format", "json")
         self.assertIn("ChangeVariables", records)
         self.assertNotIn("hunter", records + self.ctl("secret", "ls", "--format", "json"))
 
