@@ -82,8 +82,9 @@ class NamespaceCluster(unittest.TestCase):
 
     def make_cluster(self, size):
         self.home, self.nodes = Path.cwd(), {}
-        # Without an address of its own, a bridge takes that of a new port, and the hosts' ARP entries go stale.
-        shell(f"""mount -t tmpfs tmpfs /run; ip link set lo up; ip link add hub address 02:77:00:00:00:fe type bridge
+        # A bridge without its own address may take that of a new port, so the hosts' ARP entries go stale.
+        shell(f"""mount -t tmpfs tmpfs /run; ip link set lo up
+                  ip link add hub address 02:77:00:00:00:fe type bridge
                   ip addr add {HUB}/24 dev hub; ip link set hub up""")
         for number in range(1, size + 1):
             self.add_node(number)
