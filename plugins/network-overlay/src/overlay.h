@@ -234,6 +234,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   Status ApplyTrust();
 
   // overlay_gaps.cpp: connections that wait for a task's successor
+  void DropConnections(const std::string& task_id, const std::string& script);
   bool BeginGap(const std::string& task_id);
   std::vector<std::string> PredecessorsOf(const std::string& task_id) const;
   void ReleasePortsFor(const std::string& successor_id);

@@ -16,15 +16,20 @@ void Overlay::DelayForSuccessor(const std::string& task_id, const std::string& s
   Task& task = found->second;
   if (!task.saved.announced() || !task.plan.reachable_while_stopping) return;
   task.successor = successor_id;
-  DelayAtClosedPorts(task_id, attachment::kLongestGap);
+  DropConnections(task_id, DropAtClosedPorts(attachment::kLongestGap) +
+                               (task.plan.serves_by_joiners ? DropAtOpenPortsToo() : ""));
 }
 
 void Overlay::DelayAtClosedPorts(const std::string& task_id, std::chrono::seconds time) {
+  DropConnections(task_id, DropAtClosedPorts(time));
+}
+
+void Overlay::DropConnections(const std::string& task_id, const std::string& script) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end() || found->second.gateway_address.empty() ||
       !found->second.plan.OnOverlay())
     return;
-  if (const Status set = switch_->RulesInTask(task_id, DropAtClosedPorts(time)); !set.ok()) {
+  if (const Status set = switch_->RulesInTask(task_id, script); !set.ok()) {
     parts_.log.Warn("Connections to a task may be refused while it is replaced",
                     {{"task.id", task_id}, {"error", set.message()}});
   }

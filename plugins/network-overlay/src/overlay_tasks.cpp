@@ -467,6 +467,8 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
 // task can serve, all new connections fail during that time, so waiting would only lengthen the
 // outage.
 bool Overlay::NeedsDrainTime(const Task& task) const {
+  // Here new connections wait, while the joiners finish their requests.
+  if (task.plan.serves_by_joiners && !task.successor.empty()) return true;
   const auto& ingress = task.plan.ingress;
   const bool has_domain =
       ingress && std::ranges::any_of(ingress->endpoint.ports, &PublishedPort::internal);

@@ -355,6 +355,8 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
     out.leftovers = model::MayChangeNetwork(model::Of(task)) ? TaskPlug::Leftovers::kAll
                                                              : TaskPlug::Leftovers::kInterfaces;
   }
+  out.serves_by_joiners = model::MayChangeNetwork(model::Of(task)) &&
+                          model::Shares(model::Of(task), model::Namespace::kNetwork);
   // A joiner may be a VPN too.
   out.own_routes =
       model::MayChangeNetwork(model::Of(task)) || model::HasSharedNetwork(model::Of(task));

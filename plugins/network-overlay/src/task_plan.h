@@ -45,6 +45,8 @@ struct TaskPlan {
   bool reachable_while_starting = false;
   // As under Compose, a stack's task serves until it exits, if no other task can.
   bool reachable_while_stopping = false;
+  // The task is a VPN whose joiners may serve its ports. Its end cuts their connections.
+  bool serves_by_joiners = false;
   TaskPlug::Leftovers leftovers = TaskPlug::Leftovers::kNone;
   bool own_routes = false;  // see TaskPlug
 

@@ -205,6 +205,11 @@ std::string DropAtClosedPorts(std::chrono::seconds time) {
   return "flush set " + set + "\nadd element " + set + " { " + StartingElement(time) + " }\n";
 }
 
+std::string DropAtOpenPortsToo() {
+  return "add rule " + Table{kTaskTable}.ToString() +
+         " not_listening tcp flags & (syn | ack) == syn drop\n";
+}
+
 std::string RemoveTaskRules(bool ipv6) { return RemoveTable({kTaskTable, ipv6}); }
 
 void ReplaceVirtualIp(const VirtualIp& before, const VirtualIp& after,
