@@ -14,7 +14,7 @@ swarm_add_plugin(controlapi
   LINK swarm_attachment swarm_network_report swarm_access_roles swarm_admission_servers swarm_conditions swarm_plugin_list PkgConfig::absl_strings swarm_cron swarm_mesh swarm_task_counts swarm_task_wire swarm_cfssl swarm_consensus swarm_constraint swarm_peers swarm_model swarm_service_data swarm_slots swarm_spec swarm_privileges swarm_registry swarm_rollout swarm_secret_driver swarm_base swarm_template swarm_validation swarm_pki)
 swarm_add_test(controlapi_test LABEL unit
   SOURCES tests/admission_test.cpp tests/cluster_update_test.cpp tests/external_ca_test.cpp
-          tests/service_spec_test.cpp tests/service_statuses_test.cpp tests/task_lists_test.cpp
+          tests/service_lifecycle_test.cpp tests/service_spec_test.cpp tests/service_statuses_test.cpp tests/task_lists_test.cpp
           tests/deployments_test.cpp tests/volumes_test.cpp tests/request_limits_test.cpp
           tests/node_problems_test.cpp tests/service_problems_test.cpp
   LINK controlapi_lib swarm_fakes swarm_test_support)

@@ -227,6 +227,8 @@ class OwnersTest : public GuardTest {
     if (!base::ToLower(method).ends_with(kind)) return;
     const std::string id = Text(request, kind + "_id");
     if (method.starts_with("Remove")) return Erase<Object>(id);
+    // A stop or a start changes no definition.
+    if (request.GetDescriptor()->FindFieldByName("spec") == nullptr) return;
     const auto old = store_.Read()->Get<Object>(id);
     const auto object = old ? std::make_shared<Object>(*old) : std::make_shared<Object>();
     if (!old) object->set_id(NewId());

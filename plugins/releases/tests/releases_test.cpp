@@ -174,6 +174,17 @@ TEST_F(RecorderTest, AReleaseConvergesAfterATransientFailureButNotInACrashLoop) 
   EXPECT_THAT(After(10s), ElementsAre("DEPLOY CONVERGED"));
 }
 
+TEST_F(RecorderTest, AStopMakesNoReleaseAndDoesNotClearAFailedOne) {
+  Begin({"a"});
+  Write("a", "1", State::kFailing);
+  EXPECT_THAT(After(3s), ElementsAre("DEPLOY FAILED"));
+  pb::Service stopped = *services_["a"];
+  option::kStopped.Set(stopped.mutable_spec()->mutable_annotations()->mutable_labels(), "true");
+  Store("a", stopped, "");
+  Become("a", State::kStopped);
+  EXPECT_THAT(After(60s), ElementsAre("DEPLOY FAILED"));
+}
+
 TEST_F(RecorderTest, AServiceThatWasAlreadyFailingDoesNotDecideARelease) {
   Write("web", "1");
   Write("mailer", "1");
