@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/foreign_texts.h"
 #include "compose_commands/container_names.h"
 #include "compose_commands/group.h"
 #include "compose_commands/selection.h"
@@ -66,7 +67,14 @@ Status RunComposeExec(Invocation& run) {
                          ExecOf(run, selection.project ? selection.project->lookup : nullptr));
   SWARM_ASSIGN_OR_RETURN(const auto tasks,
                          ContainersToEnter(run, selection, key, WithRuns::kIfNoReplicaRuns));
-  return ExecAsAsked(run, tasks.front(), std::move(exec));
+  Status status = ExecAsAsked(run, tasks.front(), std::move(exec));
+  if (run.flags.Bool("detach") ||
+      !foreign::Says(status.message(), foreign::Phrase::kProgramMissing))
+    return status;
+  // Scripts know a missing program by the shell's code, which Docker also uses.
+  run.err += "Error: " + Escaped(status.message()) + "\n";
+  run.exit_code = 127;
+  return Status::Ok();
 }
 
 Status RunComposeCopy(Invocation& run) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "conditions/task_status.h"
 #include "manager/resolve.h"
 #include "model/service.h"
 #include "output/meter.h"
@@ -51,7 +52,10 @@ Result<bool> MeetsCondition(const pb::Service& service, Condition condition,
   for (const pb::Task& task : newest | std::views::values) {
     const pb::TaskState state = task.status().state();
     if (state == (condition == Condition::kHealthy ? pb::RUNNING : pb::COMPLETE)) continue;
-    if (state > pb::RUNNING || (state == pb::PENDING && !task.status().err().empty()))
+    const std::string& error = task.status().err();
+    const bool is_unhealthy =
+        condition == Condition::kHealthy && conditions::IsUnready(state, error);
+    if (state > pb::RUNNING || is_unhealthy || (state == pb::PENDING && !error.empty()))
       return Status(Code::kFailedPrecondition, ReasonOf(task));
     is_met = false;
   }

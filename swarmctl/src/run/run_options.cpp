@@ -51,10 +51,11 @@ Result<pb::ServiceSpec> ReadAdditions(const Flags& flags) {
     return Status(Code::kNotFound, path + " does not exist");
   };
   const auto refused = [](const Status& why) {
-    const std::string place = "services.run.";
-    const std::size_t at = why.message().find(place);
+    // The place in the made-up file means nothing to the user.
+    std::string_view text = why.message();
+    if (text.starts_with("flags:")) text.remove_prefix(text.find(' ') + 1);
     return Bad("invalid flag: " +
-               Escaped(why.message().substr(at == std::string::npos ? 0 : at + place.size())));
+               Escaped(absl::StrReplaceAll(std::string(text), {{"services.run.", ""}})));
   };
   auto project = compose::ReadProject(sources);
   if (!project.ok()) return refused(project.status());

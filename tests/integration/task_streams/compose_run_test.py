@@ -30,6 +30,8 @@ services:
     secrets: [key]
     volumes: [data:/data, ./certs:/certs, ./code:/code, 'db:/db:ro']
     depends_on: {db: {condition: service_healthy}, seed: {condition: service_completed_successfully}}
+  sick: {<<: *box, profiles: [tools], healthcheck: {test: [CMD, /busybox, 'false'], interval: 1s, retries: 1}}
+  tool: {<<: *box, profiles: [tools], depends_on: {sick: {condition: service_healthy}}}
   pool: {<<: *box, scale: 2}
 secrets: {key: {file: key}}
 volumes: {data: {}, db: {}}
@@ -74,7 +76,8 @@ class ComposeRunTest(NamespaceCluster):
 
     def try_edited_files(self):
         def deployed():
-            return self.services(), self.ctl("stack", "history", self.project.name, "--format", "json")
+            releases = json.loads(self.ctl("stack", "history", self.project.name, "--format", "json"))
+            return self.services(), len(releases)
 
         before = deployed()
         self.write(2)
@@ -133,6 +136,8 @@ class ComposeRunTest(NamespaceCluster):
         self.compose("cp", "--all", "note", "web:/")
         self.assertIn(" once Copied", self.said)
         self.ctl("service", "rm", "near_run-once")
+        self.sh("run tool", "true", code=1)
+        self.assertIn("dependency failed to start: service near_sick", self.said)
         self.compose("stop", "pool")
         self.assertEqual(self.sh("run pool", "echo runs"), "runs\n")
 
