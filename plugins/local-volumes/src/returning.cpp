@@ -9,6 +9,20 @@
 #include "users.h"
 
 namespace swarm::local_volumes {
+namespace {
+
+// A deployment removes and creates a service in one release to give it new anonymous volumes.
+bool IsBeingReplaced(const auto& records, const std::string& name) {
+  const auto number_of = [](const auto& record) { return record.value.number(); };
+  const auto newest = std::ranges::max_element(records, {}, number_of);
+  if (newest == records.end() || newest->value.origin() != swarmd::v1::Release::DEPLOY ||
+      !std::ranges::contains(newest->value.to_write(), name))
+    return false;
+  const auto before = std::ranges::find(records, number_of(*newest) - 1, number_of);
+  return before != records.end() && before->value.services().contains(name);
+}
+
+}  // namespace
 
 bool IsOfKeptService(const Reader& store, const Copy& copy) {
   if (copy.stack().empty()) return false;
@@ -34,9 +48,11 @@ std::string FormerIdOf(const Reader& store, const pb::ServiceSpec& spec) {
     if (!model::Of(spec).IsJob() || TasksOf(store, By::Service(id)).empty()) owners.insert(id);
   }
   if (owners.empty()) return "";
+  const auto releases = services::kReleases.List(store, services::ReleaseKeyPrefix(stack));
+  if (IsBeingReplaced(releases, name)) return "";
   std::string former;
   std::uint64_t newest = 0;
-  for (const auto& record : services::kReleases.List(store, services::ReleaseKeyPrefix(stack))) {
+  for (const auto& record : releases) {
     const auto then = record.value.services().find(name);
     // Another mode has other slots.
     if (then == record.value.services().end() || record.value.number() < newest ||

@@ -2,6 +2,7 @@
 """`swarmctl compose up`, `pull` and `build` on a real node."""
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -57,7 +58,8 @@ class Rig(NamespaceCluster):
     def assert_replaces(self, expected, flags=""):
         before = self.running()
         self.up(flags)
-        self.assertEqual({slot for slot, task in self.running().items() if before.get(slot) != task}, expected)
+        replaced = {slot for slot, task in self.running().items() if before.get(slot) != task}
+        self.assertEqual(replaced, expected)
 
     def inside(self, key, script):
         return self.ctl("exec", "shop_" + key, "--", "sh", "-c", script).strip()
@@ -66,8 +68,8 @@ class Rig(NamespaceCluster):
         return {one["spec"]["annotations"]["name"][5:]
                 for one in json.loads(self.ctl("service", "ls", "--format", "json"))}
 
-    def await_release(self):
-        until(lambda: "converged" in self.ctl("stack", "history", "shop").lower().splitlines()[-1])
+    def await_release(self, number):
+        until(lambda: re.search(rf"(?m)^{number} .* converged", self.ctl("stack", "history", "shop")))
 
 
 class UpTest(Rig):
@@ -91,7 +93,7 @@ class UpTest(Rig):
         self.assertEqual(set(self.running()), {"db.1"})
         self.assert_replaces({"web.1"})
         self.assert_replaces(set(), "--wait")
-        self.await_release()
+        self.await_release(2)
         self.write(**self.project("2"))
         self.assert_replaces(set(), "--no-recreate")
         self.assert_replaces({"web.1"}, "--no-deps web")
@@ -132,7 +134,8 @@ class UpTest(Rig):
         self.up("--remove-orphans")
         self.assertEqual(self.services(), {"db", "web"})
         self.write("other", db=service())
-        self.assertIn(b"keeps shop_web", self.attempt("stack", "deploy", "-c", "other/compose.yaml", "-d").stderr)
+        done = self.attempt("stack", "deploy", "-c", "other/compose.yaml", "-d")
+        self.assertIn(b"keeps shop_web", done.stderr)
         self.assertEqual(self.services(), {"db", "web"})
         shutil.copy("other/compose.yaml", ".")
         self.ctl("stack", "deploy", "-d")
@@ -158,7 +161,8 @@ class UpTest(Rig):
         self.assertRegex(out, r"(?s)test-1 +\| red\n.*test-1 exited with code 7")
         self.assertNotIn("hidden", out)
         self.assertEqual(self.running(), {})
-        with subprocess.Popen(self.words("compose", "up", "db"), stdout=subprocess.PIPE, text=True) as attached:
+        words = self.words("compose", "up", "db")
+        with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as attached:
             self.assertTrue(any("| ready" in line for line in iter(attached.stdout.readline, "")))
             attached.send_signal(signal.SIGINT)
             self.assertIn("db-1 exited with code", attached.stdout.read())
@@ -203,7 +207,8 @@ class ImagesTest(Rig):
     def publish(self, version):
         Path("app/version").write_text(version)
         for words in ["build", "-t", self.REMOTE, "app"], ["push", "--tls-verify=false", self.REMOTE]:
-            until(lambda: subprocess.run([*ON_NODE, "buildah", *words], capture_output=True).returncode == 0, 30)
+            command = [*ON_NODE, "buildah", *words]
+            until(lambda: subprocess.run(command, capture_output=True).returncode == 0, 30)
 
     def try_pulls(self):
         Path("registry.yaml").write_text(json.dumps({
