@@ -171,7 +171,9 @@ Status ComposeDown(Invocation& run) {
   StackParts parts = PartsToRemove(run, selection, std::move(report));
   parts.shared_objects = true;
   parts.named_volumes = parts.anonymous_volumes;
+  parts.declared_payloads.emplace();
   if (selection.project) {
+    parts.declared_payloads = convert::OwnPayloadNames(*selection.project);
     parts.external_volumes = convert::ExternalVolumeNames(*selection.project);
     if (run.arguments.empty())
       parts.declared_volumes = convert::UsedVolumeNames(*selection.project);

@@ -184,6 +184,18 @@ std::set<std::string> UsedVolumeNames(const compose::Project& project) {
   return out;
 }
 
+std::set<std::string> OwnPayloadNames(const compose::Project& project) {
+  std::set<std::string> out;
+  for (const auto& [key, kind] :
+       {std::pair("secrets", "secret "), std::pair("configs", "config ")}) {
+    for (const config::Entry& entry : Fields(project.root)[key].entries()) {
+      if (const StackFile file = ToFile(project.name, entry); !file.external)
+        out.insert(kind + file.name);
+    }
+  }
+  return out;
+}
+
 StackNetwork ToNetwork(const std::string& stack, const std::string& key, const Fields& definition) {
   StackNetwork out;
   out.place = definition.place();

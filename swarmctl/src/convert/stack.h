@@ -191,6 +191,8 @@ std::string VolumeName(const compose::Project& project, const std::string& key);
 std::set<std::string> ExternalVolumeNames(const compose::Project& project);
 // The volumes that are not external, and that a service of the active profiles mounts.
 std::set<std::string> UsedVolumeNames(const compose::Project& project);
+// The secrets and configs that are not external, such as "secret shop_key".
+std::set<std::string> OwnPayloadNames(const compose::Project& project);
 
 // The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
 Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources);

@@ -16,6 +16,7 @@
 #include "manager/releases.h"
 #include "model/service.h"
 #include "output/words.h"
+#include "service/payload_version.h"
 #include "stacks/cluster_state.h"
 #include "stacks/mount_locations.h"
 #include "storage/local_volumes.h"
@@ -69,6 +70,11 @@ Result<int> RemovePayloads(Invocation& run, const StackParts& parts) {
   int count = 0;
   for (const auto& object : all) {
     if (model::StackOf(object) != parts.stack) continue;
+    const pb::Annotations& annotations = object.spec().annotations();
+    if (parts.declared_payloads && !option::kProjectFile.In(annotations) &&
+        !parts.declared_payloads->contains(
+            absl::StrCat(Kind::kWord, " ", services::NameInStack(annotations))))
+      continue;
     ++count;
     SWARM_RETURN_IF_ERROR(RemoveObject(run, parts, Kind::kWord, NameOf(object),
                                        [&] { return Kind::Remove(run.client, object.id()); }));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -31,6 +32,9 @@ struct StackParts {
   bool named_volumes = false;      // those that `services` mount, and `declared_volumes`
   std::set<std::string> declared_volumes = {};
   std::set<std::string> external_volumes = {};
+  // If set, only these secrets and configs, such as "secret shop_key", and the copies of project
+  // files are removed. A deployment could not create the others again.
+  std::optional<std::set<std::string>> declared_payloads = {};
 
   // These get Compose's words. `kind` is "Network" or "Volume".
   LifecycleReport on_service = nullptr;

@@ -31,7 +31,7 @@ SERVICES = {
     # As process 1, sleep ignores SIGTERM.
     "deaf": {"image": "box:1", "command": ["/busybox", "sleep", "999"], "stop_grace_period": "1m",
              "restart": "always", "deploy": {"mode": "global"}},
-    "reader": {**noting("reader"), "profiles": ["tools"]}}
+    "reader": {**noting("reader"), "profiles": ["tools"], "configs": ["own", "shop_typed"]}}
 
 
 class StopTest(Rig):
@@ -104,13 +104,16 @@ class StopTest(Rig):
         self.assertEqual(self.ctl("volume", "ls", "--local", "-q"), "shop_log\n")
         self.compose("--profile tools down")
         self.assertNotIn("shop", self.ctl("network", "ls"))
+        self.assertEqual(self.ctl("config", "ls", "--format", "{{.Name}}"), "shop_typed\n")
         self.compose("down -v --rmi all")
         self.assertEqual(self.ctl("volume", "ls", "--local", "-q"), "")
         until(lambda: "box" not in self.ctl("image", "ls"))
         self.ctl("stack", "rm", "shop")
 
     def test(self):
-        project = {"name": "shop", "services": SERVICES, "volumes": {"log": {}}}
+        project = {"name": "shop", "services": SERVICES, "volumes": {"log": {}},
+                   "configs": {"own": {"content": "text"}, "shop_typed": {"external": True}}}
+        self.ctl("config", "create", "shop_typed", "--label", "com.docker.stack.namespace=shop", data=b"text")
         Path("compose.yaml").write_text(json.dumps(project))
         self.compose("--profile tools up -d --wait")
         self.seen = 0
