@@ -11,7 +11,7 @@ name: shop
 services:
   web:
     image: box:1
-    command: [sleep, "999"]
+    command: [sh, -c, "exec sleep 999"]
     init: true
     restart: always
     deploy: {update_config: {monitor: 1ms}}
@@ -90,8 +90,8 @@ class StoredValuesTest(NamespaceCluster):
         self.assertNotIn("hunter", records + self.ctl("secret", "ls", "--format", "json"))
 
     def try_new_secret(self):
-        self.ctl("service", "create", "--name", "alone", "--secret", "key", "--init", "--update-monitor", "1ms",
-                 "box:1", "sleep", "999")
+        self.ctl("service", "create", "--name", "alone", "--secret", "key", "--init",
+                 "--update-monitor", "1ms", "box:1", "sh", "-c", "exec sleep 999")
         self.assertIn("secret update key", self.ctl("secret", "rm", "key", code=255))
         self.assertIn("secret update key", self.ctl("secret", "create", "key", data=b"x", code=255))
         version = self.ctl("secret", "update", "key", data=b"fresh")
