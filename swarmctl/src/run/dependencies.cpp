@@ -51,10 +51,11 @@ Result<bool> MeetsCondition(const pb::Service& service, Condition condition,
   bool is_met = !newest.empty() || has_no_replicas;
   for (const pb::Task& task : newest | std::views::values) {
     const pb::TaskState state = task.status().state();
-    if (state == (condition == Condition::kHealthy ? pb::RUNNING : pb::COMPLETE)) continue;
     const std::string& error = task.status().err();
     const bool is_unhealthy =
         condition == Condition::kHealthy && conditions::IsUnready(state, error);
+    if (!is_unhealthy && state == (condition == Condition::kHealthy ? pb::RUNNING : pb::COMPLETE))
+      continue;
     if (state > pb::RUNNING || is_unhealthy || (state == pb::PENDING && !error.empty()))
       return Status(Code::kFailedPrecondition, ReasonOf(task));
     is_met = false;

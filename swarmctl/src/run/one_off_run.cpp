@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/foreign_texts.h"
 #include "jobs/one_off.h"
 #include "manager/resolve.h"
 #include "output/meter.h"
@@ -88,7 +89,9 @@ class OneOffRun {
 
   static Status Interrupted() { return {Code::kCancelled, "the command has not started"}; }
   static bool HasNeverRun(const pb::Task& task) {
-    return HasFailed(task) && task.status().container().exit_code() == 0;
+    return HasFailed(task) &&
+           (task.status().container().exit_code() == 0 ||
+            foreign::Says(task.status().err(), foreign::Phrase::kProgramMissing));
   }
   static Status NotStarted(const pb::Task& task) {
     return {Code::kFailedPrecondition, "the command has not started: " + ReasonOf(task)};

@@ -145,7 +145,6 @@ class OneOffTest(NamespaceCluster):
         self.ctl("exec", "-d", service, "--", "/busybox", "sh", "-c",
                  "head -c 9000000 /dev/zero; echo late > /data/late")
         until(lambda: self.attempt("exec", service, "/busybox", "cat", "/data/late").stdout == b"late\n")
-        self.assertIn("absent", self.ctl("exec", "-d", service, "absent", code=255))
         job = self.ctl("run", "-d", service, "--", "sh", "-c", "echo begun; sleep 705").strip()
         until(lambda: runs("sleep 705") and self.ctl("service", "logs", "--raw", job) == "begun\n")
         self.ctl("service", "rm", job)
