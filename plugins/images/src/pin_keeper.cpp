@@ -22,15 +22,24 @@ namespace {
 constexpr std::size_t kMaxNodeDigests = 256;
 
 // A node's own pull has moved the tag in its Docker Engine. Other services with that tag must not
-// mistake this for a user's pull, which their next deployment would follow.
-Status NoteOwnPull(Transaction& tx, const std::string& node, const std::string& image,
+// mistake this for a user's pull, which their next deployment would follow. A job of
+// `compose pull` is a user's pull for the services of its stack.
+Status NoteOwnPull(Transaction& tx, const std::string& node, const Task& task,
                    const std::string& id) {
+  const std::string& image = task.spec->container().image();
+  const model::Workload puller = model::Of(task);
+  const bool is_of_user = puller.IsOneOff() && services::RenewalOf(puller);
   for (auto& record : kImagePins.List(tx)) {
+    const auto service = is_of_user ? tx.Get<pb::Service>(record.key) : nullptr;
+    const bool follows = service && model::Of(*service).deployed_stack() == puller.stack();
     bool changed = false;
     for (api::ImagePin& pin : *record.value.mutable_pins()) {
       const auto tagged = pin.mutable_tagged_ids()->find(node);
       if (pin.image() != image || tagged == pin.mutable_tagged_ids()->end()) continue;
-      changed |= std::exchange(tagged->second, id) != id;
+      // An earlier pull for another stack may have noted this image already.
+      if (follows && (tagged->second != id || pin.digest().empty())) continue;
+      const std::string& noted = follows ? pin.digest() : id;
+      changed |= std::exchange(tagged->second, noted) != noted;
     }
     if (changed) SWARM_RETURN_IF_ERROR(kImagePins.Put(tx, record.key, record.value));
   }
@@ -232,8 +241,7 @@ void PinKeeper::Decide(const QuestionPtr& question) {
         if (const std::optional<api::ImagePins> changed = settle(tx))
           SWARM_RETURN_IF_ERROR(kImagePins.Put(tx, task.service_id, *changed));
         if (!has_moved_tag) return Status::Ok();
-        return NoteOwnPull(tx, question->node, task.spec->container().image(),
-                           question->request.tagged_id());
+        return NoteOwnPull(tx, question->node, task, question->request.tagged_id());
       },
       [this, question, response](const Status& status) {
         // An unreadable record is reported as a problem, and must not keep tasks from starting.
