@@ -20,7 +20,10 @@ void AddSourcesOfObjects(const Node& root, const Node& service, const Context& c
     const Node* uses = service.Find(kind);
     if (definitions == nullptr || uses == nullptr) continue;
     const auto add = [&](const std::string& key) {
-      if (const Node* definition = definitions->Find(key)) AddSourcesIn(*definition, context, out);
+      const Node* definition = definitions->Find(key);
+      if (definition == nullptr) return;
+      AddSourcesIn(*definition, context, out);
+      if (const Node* variable = definition->Find("environment")) out->insert(variable->scalar);
     };
     for (const Node& use : uses->items) add(ScalarOf(use, "source"));
     for (const Entry& use : uses->entries) add(use.key);
