@@ -132,8 +132,10 @@ Status List(Invocation& run) {
 
 void ShowRemoved(Invocation& run, const api::RemoveImagesResponse& removed) {
   ShowWarnings(run, removed);
+  // A Docker Engine reports the short form of a name that the node's store reports in full.
+  std::set<std::string> shown;
   for (const std::string& name : removed.names()) {
-    run.out += "Untagged: " + DisplayName(name) + "\n";
+    if (shown.insert(DisplayName(name)).second) run.out += "Untagged: " + DisplayName(name) + "\n";
   }
   for (const std::string& id : removed.ids()) run.out += "Deleted: " + OneLine(id) + "\n";
 }
