@@ -11,6 +11,7 @@
 #include "model/service.h"
 #include "slots/hostname.h"
 #include "slots/standbys.h"
+#include "slots/stops.h"
 #include "succession.h"
 #include "swarm/batch.h"
 #include "swarm/store_errors.h"
@@ -703,6 +704,8 @@ void Updater::WorkerFree() {
 }
 
 void Updater::TaskEnded(const Task& task) {
+  // A user's signal says nothing about the new version.
+  if (slots::EndedBySignal(task)) return;
   if (task.status.state == pb::COMPLETE && model::Of(*service_).Value(option::kMayComplete)) return;
   if (config_.failure_action() == pb::UpdateConfig::CONTINUE || failed_.contains(task.id)) return;
   const auto since = running_since_.find(task.id);

@@ -213,6 +213,25 @@ TEST_F(StoppedServiceTest, AfterAPausedUpdateASlotStartsWithWhatItRan) {
   for (const TaskPtr& task : Live()) EXPECT_EQ(task->spec->container().image(), "image");
 }
 
+TEST_F(StoppedServiceTest, ASignalDoesNotFailAnUpdate) {
+  Add(Mode::kReplicated, pb::RestartPolicy::ANY);
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    spec.mutable_task()->mutable_container()->set_image("new");
+    spec.mutable_update()->mutable_monitor()->set_seconds(3600);
+  });
+  Settle();
+  Settle();
+  ASSERT_EQ(world_.Service("web")->update_status().state(), pb::UpdateStatus::UPDATING);
+  AnnounceSignal();
+  for (const TaskPtr& task : Live()) Exit(task->id);
+  Settle();
+  EXPECT_NE(world_.Service("web")->update_status().state(), pb::UpdateStatus::PAUSED);
+  SetStopped(false);
+  Settle();
+  ASSERT_EQ(Live().size(), 2U);
+  for (const TaskPtr& task : Live()) EXPECT_EQ(task->spec->container().image(), "new");
+}
+
 TEST_F(StoppedServiceTest, ARestartIsNotMonitored) {
   Add(Mode::kReplicated, pb::RestartPolicy::ANY);
   world_.RunTasks();

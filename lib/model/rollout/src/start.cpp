@@ -62,10 +62,12 @@ Start StartOf(const Observation& seen, std::uint64_t since, WallTime date) {
   const bool is_unseen = since != 0 && service.IsGlobal() && wanted == 0 && !service.IsStopped();
   out.is_done = out.started.size() >= wanted && out.progress.outdated == 0 &&
                 out.progress.leftover == 0 && !is_unseen;
-  const std::string undone = since == 0 ? "" : UpdateFailure(seen.service, verdict);
+  const bool is_paused = seen.service.update_status().state() == pb::UpdateStatus::PAUSED;
+  // Nothing replaces the old tasks of a paused update, even if this deployment has not begun it.
+  const bool matters = since != 0 || (is_paused && out.progress.outdated > 0);
+  const std::string undone = matters ? UpdateFailure(seen.service, verdict) : "";
   // A pause leaves the new tasks in place, so it only matters while replicas are missing.
-  if (seen.service.update_status().state() != pb::UpdateStatus::PAUSED && !undone.empty())
-    out.is_done = false;
+  if (!is_paused && !undone.empty()) out.is_done = false;
   if (out.is_done) {
     out.failure.clear();
   } else if (out.failure.empty() && out.progress.leftover == 0) {
