@@ -106,7 +106,9 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   for (const swarmd::v1::VolumeNotice& notice : answer->notices()) {
     if (notice.kind() == swarmd::v1::VolumeNotice::REFUSAL && steps.contains(notice.service())) {
       plan->errors.push_back(steps[notice.service()]->where + ": " + notice.text());
-    } else {
+    } else if (notice.kind() != swarmd::v1::VolumeNotice::CHANGED_MOUNT ||
+               !std::ranges::contains(plan->left_out, notice.service())) {
+      // The leader may take a service that is only left out for one that was renamed.
       plan->data.push_back(notice);
     }
   }

@@ -29,18 +29,6 @@ Definition DefinitionOf(const model::Service& service) {
   return {std::string(label.substr(0, mark)), std::string(label.substr(mark + 1))};
 }
 
-bool IsInFiles(const convert::Stack& stack, const pb::Service& orphan) {
-  const model::Service service = model::Of(orphan);
-  // A service whose profile is off is still in the files, and so are its `pre_start` steps.
-  return std::ranges::any_of(stack.origins.services | std::views::keys, [&](const auto& key) {
-    const std::string name = convert::ServiceName(stack.name, key);
-    if (name == service.name()) return true;
-    return service.IsJob() && service.Has(option::kPreStart) &&
-           service.name().starts_with(name + "-") &&
-           !std::ranges::contains(stack.services | std::views::keys, key);
-  });
-}
-
 // Whether the orphan would go if these files were certain to be those of its project.
 bool SeemsDeleted(const convert::Stack& stack, const pb::Service& orphan) {
   if (stack.removal == convert::Removal::kNone || IsInFiles(stack, orphan)) return false;
@@ -86,6 +74,18 @@ bool SharesNothingWithStack(const convert::Stack& stack, const rollout::ServiceP
 }
 
 }  // namespace
+
+bool IsInFiles(const convert::Stack& stack, const pb::Service& orphan) {
+  const model::Service service = model::Of(orphan);
+  // A service whose profile is off is still in the files, and so are its `pre_start` steps.
+  return std::ranges::any_of(stack.origins.services | std::views::keys, [&](const auto& key) {
+    const std::string name = convert::ServiceName(stack.name, key);
+    if (name == service.name()) return true;
+    return service.IsJob() && service.Has(option::kPreStart) &&
+           service.name().starts_with(name + "-") &&
+           !std::ranges::contains(stack.services | std::views::keys, key);
+  });
+}
 
 void LabelDefiningFiles(convert::Stack* stack) {
   for (auto& [key, service] : stack->services) {

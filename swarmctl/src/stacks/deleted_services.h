@@ -7,6 +7,9 @@
 
 namespace swarm::ctl {
 
+// Whether the files define a service that the deployment leaves out.
+bool IsInFiles(const convert::Stack& stack, const pb::Service& orphan);
+
 // Gives each service option::kDefinedIn.
 void LabelDefiningFiles(convert::Stack* stack);
 

@@ -244,6 +244,9 @@ class Planner {
       }
     }
     if (!prune_) KeepServicesOfOtherFiles(stack_, &plan_);
+    for (const pb::Service* other : plan_.bystanders) {
+      if (IsInFiles(stack_, *other)) plan_.left_out.push_back(NameOf(*other));
+    }
     RelabelMovedServices(stack_, &plan_);
   }
 
