@@ -4,6 +4,7 @@
 #include "builder/image_pulls.h"
 #include "compose_commands/group.h"
 #include "compose_commands/project_stack.h"
+#include "registry/logins.h"
 #include "stacks/progress_output.h"
 #include "stacks/scope.h"
 
@@ -44,6 +45,7 @@ Command ComposePullCommand() {
        .default_text = "",
        .help = "Override pull_policy: missing or always",
        .choices = {"missing", "always"}},
+      RegistryLoginFlag(),
       {"quiet", 'q', K::kBool, "", "Do not show the progress"}};
   return {"pull",
           {},

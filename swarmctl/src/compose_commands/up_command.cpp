@@ -9,6 +9,7 @@
 #include "compose_commands/group.h"
 #include "compose_commands/project_stack.h"
 #include "compose_commands/up_attached.h"
+#include "registry/logins.h"
 #include "stacks/deploy.h"
 
 namespace swarm::ctl {
@@ -122,6 +123,7 @@ std::vector<FlagSpec> CreateFlags() {
           {"quiet-pull", 0, K::kBool, "", "Do not show the progress of pulls"},
           {"remove-orphans", 0, K::kBool, "", "Remove the services that the files do not define"},
           {"scale", 0, K::kRepeated, "", "Run this many replicas of a service, as in web=3"},
+          RegistryLoginFlag(),
           {"yes", 'y', K::kBool, "", "Accepted for Compose; the command asks no questions"}};
 }
 

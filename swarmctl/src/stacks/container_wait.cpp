@@ -126,6 +126,19 @@ Status LookAtAll(const std::map<std::string, Observation>& all, ServiceWaits* wa
   return Status::Ok();
 }
 
+void NameRemovedContainers(Invocation& run, const Plan& plan) {
+  const auto name = [&run](const pb::ServiceSpec& spec, std::uint64_t kept) {
+    const std::uint64_t before = spec.has_replicated() ? spec.replicated().replicas() : 1;
+    for (std::uint64_t number = before; number > kept; --number)
+      PrintProgress(run, "Container", ContainerName(spec, number), "Removed");
+  };
+  for (const pb::Service* orphan : plan.orphans) name(orphan->spec(), 0);
+  for (const ServiceStep& step : plan.services) {
+    if (step.stored != nullptr && step.action != Action::kNone && step.spec.has_replicated())
+      name(step.stored->spec(), step.spec.replicated().replicas());
+  }
+}
+
 }  // namespace
 
 Result<TasksBefore> ReadTasksBefore(Client& client, const Plan& plan) {
@@ -148,6 +161,7 @@ Result<TasksBefore> ReadTasksBefore(Client& client, const Plan& plan) {
 Status AwaitContainers(Invocation& run, const std::string& stack, const Plan& plan,
                        const TasksBefore& before, bool health) {
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack));
+  NameRemovedContainers(run, plan);
   Meter meter(run, "Waiting");
   ServiceWaits waits;
   for (const ServiceStep& step : plan.services) {
