@@ -98,6 +98,7 @@ class Registry:
         repository, tag = image.split(":")
         contents = [digest(gzip.decompress(one)) for one in layers]
         described = {"architecture": run("dpkg", "--print-architecture").strip(), "os": "linux",
+                     "created": "2020-01-01T00:00:00Z",
                      "config": {"Env": ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"], **config},
                      # Podman builds only on an image that has a history.
                      "history": [{"created": "2020-01-01T00:00:00Z"} for _ in layers],

@@ -7,6 +7,10 @@ if(SWARM_TESTS)
   add_test(NAME compose_life_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_life_test.py ${CMAKE_BINARY_DIR})
   set_tests_properties(compose_life_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  # The same command lines with `docker compose` and with `swarmctl compose`.
+  add_test(NAME compose_commands_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_commands_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(compose_commands_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
+    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
   # Five projects with real servers, under Compose and on two nodes.
   add_test(NAME compose_projects_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_projects_test.py ${CMAKE_BINARY_DIR})
   set_tests_properties(compose_projects_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
@@ -74,3 +78,6 @@ swarm_add_namespace_test(compose_up_test up_test.py integration UpTest)
 swarm_add_namespace_test(compose_images_test up_test.py integration ImagesTest)
 swarm_add_namespace_test(docker_compose_up_test up_test.py tools DockerUpTest)
 swarm_add_namespace_test(docker_compose_images_test up_test.py tools DockerImagesTest)
+
+# The main commands of `swarmctl compose`, with another leader between `stop` and `start`.
+swarm_add_namespace_test(compose_main_commands_test main_commands_test.py integration)

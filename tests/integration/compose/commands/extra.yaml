@@ -1,0 +1,4 @@
+services:
+  cache:
+    image: registry.test/box:1
+    environment: {SERVICE: cache}

@@ -1,0 +1,2 @@
+FROM registry.test/base:1
+COPY code /code
