@@ -43,6 +43,7 @@ KINDS = {
     'with `restart: "no"`': lambda service: service.get("restart") == "no",
     "with volumes": lambda service: bool(service["volumes"]),
     "without volumes": lambda service: not service["volumes"],
+    "with ports and without volumes": lambda service: bool(service["ports"]) and not service["volumes"],
 }
 # None of these may change what the other keys mean.
 UNRELATED_KEYS = [{}, {"deploy": {"labels": {"team": "shop"}}}, {"deploy": {"endpoint_mode": "vip"}},
@@ -61,6 +62,8 @@ DIFFERENCES = [
     ("hostname", "crash, reboot", 'with `restart: "no"`'),
     # Keeps it.
     ("hostname", "changed variable, pull", "with volumes"),
+    # Starts the new task first.
+    ("whether it starts first", "restart, changed variable, pull", "with ports and without volumes"),
     # 12 letters and digits under `oci`.
     ("form of the hostname", "any", "without `hostname`"),
     # The peer's virtual IP.
@@ -277,7 +280,10 @@ class Project:
         def before(first, second):
             return first in events and second in events and events.index(first) < events.index(second)
 
-        yield "its stops and starts", [event for service, event in events if service == key]
+        own = [event for service, event in events if service == key]
+        starts_first = own == ["started", "stopping", "stopped"]
+        yield "its stops and starts", ["stopping", "stopped", "started"] if starts_first else own
+        yield "whether it starts first", str(starts_first)
         if step == "down and up":
             yield "order of stops", [other for other in dependencies
                                      if before((key, "stopped"), (other, "stopping"))]
