@@ -38,6 +38,7 @@ struct Context {
     variables::Lookups& all = lookups[{place.source, place.line, place.column}];
     all.given.merge(recent.given);
     all.lacking.merge(recent.lacking);
+    all.blank.merge(recent.blank);
     all.unset.merge(recent.unset);
   }
   const variables::Lookups* LookupsAt(const Place& place) const {

@@ -46,7 +46,10 @@ std::map<std::string, std::string> EmptiedEntries(const Node& service, const Con
 
 VariableUse VariableUseOf(const Node& root, const Context& context, bool has_stored) {
   VariableUse out;
-  for (const auto& [place, lookups] : context.lookups) out.lacking.insert_range(lookups.lacking);
+  for (const auto& [place, lookups] : context.lookups) {
+    out.lacking.insert_range(lookups.lacking);
+    out.blank.insert_range(lookups.blank);
+  }
   const Node* services = root.Find("services");
   if (services == nullptr) return out;
   const variables::Lookups* of_variable_files = context.LookupsAt(kInVariableFiles);

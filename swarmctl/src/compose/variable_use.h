@@ -27,6 +27,8 @@ struct VariableUse {
   std::map<std::string, Service> services;  // by key
   // The variables that were asked for and are unset, and the env files that are missing or empty.
   std::set<std::string> lacking;
+  // The lacking variables for which any use has no default, or an empty one.
+  std::set<std::string> blank;
   Status unread;  // as in variables::Stored
 };
 

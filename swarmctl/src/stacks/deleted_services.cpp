@@ -87,6 +87,10 @@ bool IsInFiles(const convert::Stack& stack, const pb::Service& orphan) {
   });
 }
 
+std::string MarksOfService(const pb::ServiceSpec& spec) {
+  return DefinitionOf(model::Of(spec)).marks;
+}
+
 void LabelDefiningFiles(convert::Stack* stack) {
   for (auto& [key, service] : stack->services) {
     const auto file =

@@ -10,6 +10,9 @@ namespace swarm::ctl {
 // Whether the files define a service that the deployment leaves out.
 bool IsInFiles(const convert::Stack& stack, const pb::Service& orphan);
 
+// Returns the marks of the project that has last changed the service, or "".
+std::string MarksOfService(const pb::ServiceSpec& spec);
+
 // Gives each service option::kDefinedIn.
 void LabelDefiningFiles(convert::Stack* stack);
 

@@ -12,6 +12,8 @@
 #include "model/service.h"
 #include "output/output.h"
 #include "output/words.h"
+#include "stacks/deleted_services.h"
+#include "stacks/project_marks.h"
 
 namespace swarm::ctl {
 namespace {
@@ -50,11 +52,13 @@ class Losses {
       if (lost.contains(entry)) variables_[variable].insert(service);
     }
     const std::string noted(model::Of(deployed).Value(option::kVariables));
+    // The checkout that gave a value may return to the files' default.
+    const bool is_own = AreOfSameCheckout(MarksOfService(deployed), MarksOfService(wanted));
     for (const std::string& source : Split(noted, kSourceSeparator)) {
       needs_stored_ = needs_stored_ || source == compose::kStoredSource;
       if (!project_.lacking.contains(source) || use.sources.contains(source)) continue;
       if (!source.starts_with(compose::kEnvFileMark)) {
-        variables_[source].insert(service);
+        if (!is_own || project_.blank.contains(source)) variables_[source].insert(service);
       } else if (!lost.empty()) {
         files_[source.substr(compose::kEnvFileMark.size())][service] = lost;
       }

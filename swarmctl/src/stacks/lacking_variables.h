@@ -7,7 +7,8 @@
 namespace swarm::ctl {
 
 // Fails if one of the `deployed` services has a value from a variable or env file that is lacking
-// now. Otherwise it gives the services of `stack` the label.
+// now, unless the same checkout returns to a default. Otherwise it gives the services of `stack`
+// the label. Call it after LabelDefiningFiles.
 Status GuardVariables(const pb::ListServicesResponse& deployed, convert::Stack* stack);
 
 }  // namespace swarm::ctl

@@ -70,6 +70,12 @@ bool AreOfSameProject(std::string_view marks, std::string_view other) {
   return std::ranges::find_first_of(own, others) != own.end();
 }
 
+bool AreOfSameCheckout(std::string_view marks, std::string_view other) {
+  // The folder's mark comes first.
+  return marks.substr(0, marks.find(',')) == other.substr(0, other.find(',')) &&
+         AreOfSameProject(marks, other);
+}
+
 std::string RepositoryName(std::string_view url) {
   const std::size_t scheme = url.find("://");
   if (scheme != std::string_view::npos) url.remove_prefix(scheme + 3);

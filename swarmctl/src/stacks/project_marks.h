@@ -17,6 +17,9 @@ std::string ProjectMarks(Invocation& run, const std::string& folder);
 // check different projects out at one path. Otherwise the folder must be the same.
 bool AreOfSameProject(std::string_view marks, std::string_view other);
 
+// Whether they are also the same folder of the same machine.
+bool AreOfSameCheckout(std::string_view marks, std::string_view other);
+
 // Returns "host/team/shop" for each spelling of that repository's URL, without any login.
 std::string RepositoryName(std::string_view url);
 

@@ -103,6 +103,7 @@ class Interpolator {
     rest.remove_prefix(1);
 
     const bool was_given = expansion_->recent.given.contains(name);
+    const bool was_blank = expansion_->recent.blank.contains(name);
     SWARM_ASSIGN_OR_RETURN(const auto value, LookUp(name, lookup_, expansion_));
     if (operation == '-' && value == rest && !was_given) expansion_->recent.given.erase(name);
     const bool set = value && !(empty_is_unset && value->empty());
@@ -111,7 +112,12 @@ class Interpolator {
       out->append(*value);
       return Status::Ok();
     }
-    if (operation == '-') return Append(rest, depth, out);
+    if (operation == '-') {
+      const std::size_t before = out->size();
+      SWARM_RETURN_IF_ERROR(Append(rest, depth, out));
+      if (out->size() > before && !was_blank) expansion_->recent.blank.erase(name);
+      return Status::Ok();
+    }
     std::string why;
     SWARM_RETURN_IF_ERROR(Append(rest, depth, &why));
     return Bad("variable " + name + (value ? " must not be empty" : " must be set") +
@@ -134,7 +140,10 @@ Result<std::optional<std::string>> LookUp(const std::string& name, const Lookup&
                                           Expansion* expansion) {
   std::optional<std::string> value = lookup(name);
   if (value) expansion->bytes += value->size();
-  if (!value) expansion->recent.lacking.insert(name);
+  if (!value) {
+    expansion->recent.lacking.insert(name);
+    expansion->recent.blank.insert(name);
+  }
   if (value && !value->empty()) expansion->recent.given.insert(name);
   if (expansion->bytes > kMaxExpandedBytes) {
     return Bad("with variable " + name + ", the variables of the project expand to more than " +

@@ -26,6 +26,7 @@ inline constexpr int kMaxNesting = 32;
 struct Lookups {
   std::set<std::string> given;    // with a value that is neither empty nor their default
   std::set<std::string> lacking;  // not set
+  std::set<std::string> blank;    // not set, and no default has given it a text
   std::set<std::string> unset;    // not set, and without a default
 };
 
