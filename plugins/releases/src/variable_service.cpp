@@ -75,6 +75,21 @@ Result<api::StackVariables> ReadVariables(const Reader& store, const std::string
   return none;
 }
 
+// Without the variable, an administrator's deployment would go on with another value.
+Status CheckDeployerMayUnset(const api::ChangeVariablesRequest& request,
+                             const api::StackVariables& all) {
+  for (const auto& one : all.variables()) {
+    if (!one.kept_for_admin() || one.file() != request.file() ||
+        !std::ranges::contains(request.unset(), one.name()))
+      continue;
+    return {Code::kPermissionDenied,
+            fmt::format("an administrator has stored the variable {0}, so a deployer cannot unset "
+                        "it; set it to an empty value with {0}=, or ask an administrator",
+                        one.name())};
+  }
+  return Status::Ok();
+}
+
 // `stamp` has the fields that all assigned variables share.
 api::ChangeVariablesResponse ApplyChange(const api::ChangeVariablesRequest& request,
                                          const api::StackVariable& stamp,
@@ -87,8 +102,11 @@ api::ChangeVariablesResponse ApplyChange(const api::ChangeVariablesRequest& requ
   }
   for (const auto& one : request.set()) {
     const auto [entry, is_new] = sorted.try_emplace({request.file(), one.name()});
-    if (!is_new && entry->second.value() == one.value()) continue;
+    const bool approves = entry->second.unapproved() && !stamp.unapproved();
+    if (!is_new && !approves && entry->second.value() == one.value()) continue;
+    const bool is_kept = entry->second.kept_for_admin() || !stamp.unapproved();
     entry->second = stamp;
+    entry->second.set_kept_for_admin(is_kept);
     entry->second.set_name(one.name());
     entry->second.set_value(one.value());
     *(is_new ? out.add_added() : out.add_changed()) = one.name();
@@ -105,9 +123,12 @@ void VariableService::Begin() {
   methods_.Add(api::Variables::kChangeVariables, this, &VariableService::Change);
 }
 
-Status VariableService::List(const CallContext& /*call*/, const api::ListVariablesRequest& request,
+Status VariableService::List(const CallContext& call, const api::ListVariablesRequest& request,
                              UnaryReply& reply) {
   SWARM_ASSIGN_OR_RETURN(auto all, ReadVariables(*context_.Read(), request.stack()));
+  if (access::CallerOf(call).role != access::Role::kAdmin) {
+    for (api::StackVariable& one : *all.mutable_variables()) one.clear_unapproved();
+  }
   reply(Payload::Of(std::move(all)));
   return Status::Ok();
 }
@@ -117,12 +138,15 @@ Status VariableService::Change(const CallContext& call, const api::ChangeVariabl
   SWARM_RETURN_IF_ERROR(CheckChange(request));
   api::StackVariable stamp;
   stamp.set_file(request.file());
-  stamp.set_changed_by(access::CallerOf(call).Text());
+  const access::Caller caller = access::CallerOf(call);
+  stamp.set_changed_by(caller.Text());
+  stamp.set_unapproved(caller.role != access::Role::kAdmin);
   SetTimestamp(context_.Now(), stamp.mutable_changed_at());
   const auto answer = std::make_shared<api::ChangeVariablesResponse>();
   // The transaction reads the record itself, so that concurrent changes add up.
   const auto write = [request, stamp, answer](Transaction& tx) -> Status {
     SWARM_ASSIGN_OR_RETURN(auto all, ReadVariables(tx, request.stack()));
+    if (stamp.unapproved()) SWARM_RETURN_IF_ERROR(CheckDeployerMayUnset(request, all));
     *answer = ApplyChange(request, stamp, &all);
     SWARM_RETURN_IF_ERROR(CheckTotal(all));
     const std::string key = kit::DerivedId(request.stack());

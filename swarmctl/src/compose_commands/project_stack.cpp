@@ -7,6 +7,7 @@
 #include "stacks/former_name.h"
 #include "stacks/scope.h"
 #include "stacks/stack_commands.h"
+#include "stacks/stored_variables.h"
 
 namespace swarm::ctl {
 
@@ -25,6 +26,7 @@ Result<ProjectStack> ReadProjectStack(Invocation& run, const std::vector<std::st
                   "hint: go to the project's folder, or name its file with -f");
   }
   if (!project.ok()) return project.status().WithMessage(Escaped(project.status().message()));
+  SWARM_RETURN_IF_ERROR(CheckNoVariableIsWithheld(*project));
   SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ConvertProject(run, *project));
   SWARM_RETURN_IF_ERROR(CheckServiceKeys(stack, keys));
   SWARM_RETURN_IF_ERROR(CheckFormerName(run, project->naming, &stack));

@@ -20,6 +20,7 @@
 #include "stacks/project_mounts.h"
 #include "stacks/short_names.h"
 #include "stacks/stack_commands.h"
+#include "stacks/stored_variables.h"
 
 namespace swarm::ctl {
 namespace {
@@ -270,6 +271,7 @@ Result<ServiceToRun> PrepareServiceToRun(Invocation& run, const RunSource& sourc
   // Standard output belongs to the user's command.
   ProgressOutput output(run, std::move(flags));
   Invocation& preparation = output.run();
+  SWARM_RETURN_IF_ERROR(CheckNoVariableIsWithheld(project));
   SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ConvertProject(preparation, project));
   // The check takes an argument for the name of the stack.
   const bool names_stack = run.flags.Given("stack") || run.flags.Given("project-name");

@@ -1,8 +1,11 @@
 #include "stacks/stored_variables.h"
 
 #include <chrono>
+#include <vector>
 
 #include "manager/adapter.h"
+#include "output/output.h"
+#include "output/words.h"
 #include "swarmd/v1/variables.calls.h"
 
 namespace swarm::ctl {
@@ -22,8 +25,27 @@ Result<variables::Stored> FetchStoredVariables(Invocation& run, const std::strin
       out.unread = {Code::kPermissionDenied, "a viewer cannot read the stack's stored variables"};
     return out;
   }
-  for (const auto& one : listed->variables()) out.files[one.file()][one.name()] = one.value();
+  std::vector<std::string> unapproved;
+  for (const auto& one : listed->variables()) {
+    if (!one.unapproved()) {
+      out.files[one.file()][one.name()] = one.value();
+    } else {
+      unapproved.push_back(one.name() +
+                           (one.file() == variables::kDotEnv ? "" : " for " + one.file()));
+    }
+  }
+  if (unapproved.empty()) return out;
+  out.unread = {Code::kPermissionDenied,
+                "a deployer has stored " + Escaped(Shortened(Join(unapproved, ", "), 300)) +
+                    ", and an administrator's commands use only approved values; read each with "
+                    "`swarmctl stack env get`, and approve it by storing it again with `set` or "
+                    "`import`"};
   return out;
+}
+
+Status CheckNoVariableIsWithheld(const compose::Project& project) {
+  const Status& unread = project.variable_use.unread;
+  return unread.code() == Code::kPermissionDenied ? unread : Status::Ok();
 }
 
 variables::Stored TryStoredVariables(Invocation& run, const std::string& stack) {

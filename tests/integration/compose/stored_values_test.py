@@ -16,7 +16,7 @@ services:
     restart: always
     deploy: {update_config: {monitor: 1ms}}
     env_file: .env
-    environment: {URL: "db://${PASSWORD:?}", COLOR: "${COLOR:-red}"}
+    environment: {URL: "db://${PASSWORD:?}", COLOR: "${COLOR:-}"}
     secrets: [{source: key, target: token}]
 secrets: {key: {external: true}}
 """
@@ -64,11 +64,16 @@ class StoredValuesTest(NamespaceCluster):
         Path(".env").write_text("PASSWORD=hunter2\nCOLOR=blue\n")
         self.ctl("stack", "env", "import")
         self.ctl(*self.ci, "stack", "env", "set", "PASSWORD", data=b"hunter3\n")
+        self.assertIn("a deployer has stored PASSWORD", self.deploy(code=255))
+        self.assertIn("cannot unset", self.ctl(*self.ci, "stack", "env", "unset", "PASSWORD", code=255))
+        self.ctl("stack", "env", "set", "PASSWORD=hunter3")
         warnings = self.deploy()
         self.assertIn(".env differs from the stored variables in PASSWORD", warnings)
         self.assertNotIn("hunter", warnings)
         self.assertEqual(self.inside("echo $URL $PASSWORD $COLOR"), "db://hunter3 hunter3 blue")
         Path(".env").unlink()
+        self.ctl(*self.ci, "stack", "env", "set", "PASSWORD=other")
+        self.ctl(*self.ci, "stack", "env", "set", "PASSWORD=hunter3")
         self.assert_deployment_changes_nothing()
 
     def assert_deployment_changes_nothing(self):

@@ -72,7 +72,7 @@ TEST_F(DeployedVariablesTest, AnUnsetVariableTakesNoValueAway) {
   for (const char* keys :
        {"image: i, environment: {A: '${VAR}'}", "image: i, environment: ['A=x${VAR}']",
         "image: i, environment: [VAR]", "image: i, command: 'run $VAR'", "image: 'i:1${VAR}'",
-        "image: 'i:${VAR:-latest}'", "image: i, labels: ['a=${VAR:+on}']",
+        "image: 'i:1${VAR:-}'", "image: i, labels: ['a=${VAR:+on}']",
         "image: i, ports: ['${VAR}:80']", "image: i, env_file: uses.env"}) {
     SCOPED_TRACE(keys);
     service_.Clear();
@@ -87,6 +87,27 @@ TEST_F(DeployedVariablesTest, AnUnsetVariableTakesNoValueAway) {
     files_.erase("/p/.env");
     EXPECT_EQ(Deploy(keys).exit_code, 0);
   }
+}
+
+TEST_F(DeployedVariablesTest, OnlyTheSameCheckoutReturnsToADefault) {
+  const std::string keys = "image: i, environment: {A: '${VAR:-0}'}";
+  files_["/p/.env"] = "VAR=1";
+  ASSERT_EQ(Deploy(keys).exit_code, 0);
+  files_.erase("/p/.env");
+  EXPECT_THAT(Deploy(keys + ", command: 'run $VAR'").err, HasSubstr("VAR is not set, but"));
+  files_["/q/c.yaml"] = "services: {web: {" + keys + "}}";
+  EXPECT_THAT(Run({"stack", "deploy", "-c", "/q/c.yaml", "s", "--wait=false"}).err,
+              HasSubstr("VAR is not set, but"));
+  EXPECT_EQ(Deploy(keys).exit_code, 0);
+  EXPECT_THAT(Env(), UnorderedElementsAre("A=0"));
+}
+
+TEST_F(DeployedVariablesTest, AnAdministratorDeploysNoUnapprovedValue) {
+  Answer("ListVariables", Make<swarmd::v1::StackVariables>(R"(variables {
+      file: ".env" name: "VAR" value: "1" changed_by: "grant:ci" unapproved: true })"));
+  for (const char* keys : {"image: 'i:${VAR:-0}'", "image: 'i:${VAR:?}'"})
+    EXPECT_THAT(Deploy(keys).err, HasSubstr("a deployer has stored VAR"));
+  EXPECT_FALSE(service_.has_spec());
 }
 
 TEST_F(DeployedVariablesTest, AValueThatEqualsItsDefaultMayGo) {
