@@ -31,9 +31,10 @@ struct ListedImage {
 };
 using ListedImages = std::map<std::string, ListedImage>;  // by ID
 
-Async<Result<ListedImages>> ListEngineImages(Link& link) {
+// Shared sizes take the engine time to compute.
+Async<Result<ListedImages>> ListEngineImages(Link& link, bool with_sizes) {
   engine::Request list = engine::Request::Get("/images/json");
-  list.query.emplace_back("shared-size", "1");
+  if (with_sizes) list.query.emplace_back("shared-size", "1");
   const engine::Reply reply = co_await link.Ask(std::move(list));
   if (!reply.ok()) co_return AccessFailure(reply);
   const auto rows = reply.Json();
@@ -67,13 +68,14 @@ class RemovalChoice {
 
   // Returns the name or the ID to delete, or "" if the image stays.
   std::string TargetOf(const AddedImage& entry, const ListedImage& image) const {
-    const bool has_our_name = image.names.contains(entry.name());
-    if (has_our_name && named_.contains(entry.name())) return entry.name();
     const auto is_kept = [this](const std::string& name) {
       return kept_.contains(name.substr(name.find('@') + 1));
     };
-    if (!prunes_ || kept_.contains(entry.id()) || std::ranges::any_of(image.names, is_kept))
-      return "";
+    if (kept_.contains(entry.id()) || std::ranges::any_of(image.names, is_kept)) return "";
+    // With containerd's store, removing a name with a digest also removes the image's tags.
+    if (image.has_tag && entry.name().contains('@')) return "";
+    const bool has_our_name = image.names.contains(entry.name());
+    if (!prunes_ && !(has_our_name && named_.contains(entry.name()))) return "";
     if (has_our_name) return entry.name();
     return image.has_tag ? "" : entry.id();
   }
@@ -110,16 +112,26 @@ Async<std::optional<std::string>> AddedImages::IdOf(std::string name) {
   co_return Text(At(*described, "Id"));
 }
 
-Async<bool> AddedImages::Note(std::string name, std::optional<std::string> id_before) {
+Async<std::optional<AddedImages::Before>> AddedImages::LookBefore(std::string name) {
+  const std::optional<std::string> id = co_await IdOf(std::move(name));
+  const Result<ListedImages> listed = co_await ListEngineImages(link_, false);
+  if (!id || !listed.ok()) co_return std::nullopt;
+  Before out{*id, {}};
+  for (const auto& [listed_id, image] : *listed) out.users_ids.insert(listed_id);
+  for (const AddedImage& entry : added_.tags()) out.users_ids.erase(entry.id());
+  co_return out;
+}
+
+Async<bool> AddedImages::Note(std::string name, Before before) {
   const std::optional<std::string> id = co_await IdOf(name);
-  if (!id_before || !id || id->empty() || id == id_before) co_return false;
+  if (!id || id->empty() || id == before.id || before.users_ids.contains(*id)) co_return false;
   const auto has = [this](const std::string& its_name, const std::string& its_id) {
     return std::ranges::any_of(added_.tags(), [&](const AddedImage& entry) {
       return entry.name() == its_name && entry.id() == its_id;
     });
   };
   name = CanonicalImageName(name);
-  if (!id_before->empty() && !has(name, *id_before)) name.clear();
+  if (!before.id.empty() && !has(name, before.id)) name.clear();
   if (has(name, *id)) co_return true;
   if (added_.tags_size() >= kMostAddedImages) added_.mutable_tags()->DeleteSubrange(0, 1);
   AddedImage& entry = *added_.add_tags();
@@ -134,7 +146,7 @@ Async<Result<swarmd::v1::RemoveImagesResponse>> AddedImages::Remove(swarmd::v1::
   const swarmd::v1::EngineReport entries = added_;
   if (entries.tags().empty()) co_return out;
   const RemovalChoice choice(order);
-  SWARM_CO_ASSIGN_OR_RETURN(ListedImages listed, co_await ListEngineImages(link_));
+  SWARM_CO_ASSIGN_OR_RETURN(ListedImages listed, co_await ListEngineImages(link_, true));
   for (const AddedImage& entry : entries.tags()) {
     const auto image = listed.find(entry.id());
     if (image == listed.end()) {
@@ -151,7 +163,7 @@ Async<Result<swarmd::v1::RemoveImagesResponse>> AddedImages::Remove(swarmd::v1::
     Forget(entry);
     if (target != entry.id()) out.add_names(target);
     // The removal changes which layers the other images share.
-    SWARM_CO_ASSIGN_OR_RETURN(listed, co_await ListEngineImages(link_));
+    SWARM_CO_ASSIGN_OR_RETURN(listed, co_await ListEngineImages(link_, true));
     if (listed.contains(entry.id())) continue;
     out.add_ids(entry.id());
     out.set_freed_bytes(out.freed_bytes() + bytes);

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "coroutines/async.h"
@@ -21,16 +22,24 @@ class AddedImages {
   AddedImages(Link& link, Runtime& runtime, Logger log, const std::string& state_dir);
   ~AddedImages() { disk_->Stop(); }
 
-  // Returns the ID of the engine's image of this name, "" if it has none, or nothing if the engine
-  // does not say.
-  Async<std::optional<std::string>> IdOf(std::string name);
-  // Call it after a pull or a load, with what IdOf returned before it. A name that the engine's
-  // users had stays theirs, so the new image is removed only after that name has moved on.
-  Async<bool> Note(std::string name, std::optional<std::string> id_before);
+  // What the engine had before a pull or a load.
+  struct Before {
+    std::string id;                   // of the image with that name, or ""
+    std::set<std::string> users_ids;  // of the images that are not ours, under any name or none
+  };
+
+  // Returns nothing if the engine does not answer.
+  Async<std::optional<Before>> LookBefore(std::string name);
+  // Call it after a pull or a load. An image that the engine's users had stays theirs. So does a
+  // name, so the new image is removed only after that name has moved on.
+  Async<bool> Note(std::string name, Before before);
   // Removes the images that the order names or prunes, unless a container has them.
   Async<Result<swarmd::v1::RemoveImagesResponse>> Remove(swarmd::v1::ImageOrder order);
 
  private:
+  // Returns the ID of the engine's image of this name, "" if it has none, or nothing if the engine
+  // does not say.
+  Async<std::optional<std::string>> IdOf(std::string name);
   void Forget(const swarmd::v1::EngineReport::Tag& entry);
   void Save();
 

@@ -124,11 +124,13 @@ Async<Status> ImageLoader::Load(Handle& handle, std::string id) {
   // Change the code, because Unavailable would mean that the engine is unreachable.
   if (!archive.ok()) co_return Status(Code::kUnknown, archive.status().message());
   handle.Report("loading image " + image + " into the engine");
+  // A tag that was made from a digest needs no record to be recognised.
+  std::optional<AddedImages::Before> had;
+  if (added_ != nullptr && registry::WithoutDigest(image) == image)
+    had = co_await added_->LookBefore(tag);
   const Status sent = co_await Send(std::move(archive->file));
   if (!sent.ok()) co_return sent;
-  // A tag that was made from a digest needs no record to be recognised.
-  if (added_ != nullptr && registry::WithoutDigest(image) == image)
-    (void)co_await added_->Note(tag, *before);
+  if (had) (void)co_await added_->Note(tag, *std::move(had));
   const Result<std::string> after = co_await EngineId(tag);
   if (after.ok()) loaded_[tag] = {archive->id, *after};
   co_return after.status();

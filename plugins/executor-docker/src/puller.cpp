@@ -120,14 +120,15 @@ Async<Status> Puller::Pull(Handle& handle, std::string image, std::string auth) 
 }
 
 Async<Status> Puller::PullWith(Handle& handle, std::string image, std::string auth) {
-  std::optional<std::string> before;
-  if (added_ != nullptr) before = co_await added_->IdOf(image);
+  std::optional<AddedImages::Before> before;
+  if (added_ != nullptr) before = co_await added_->LookBefore(image);
   const std::shared_ptr<Pulling> pulling = Join(image, auth);
   while (!pulling->ended) {
     co_await pulling->news.Next();
     if (!pulling->ended) handle.Report(pulling->Summary());
   }
-  if (before && pulling->result.ok()) (void)co_await added_->Note(std::move(image), before);
+  if (before && pulling->result.ok())
+    (void)co_await added_->Note(std::move(image), *std::move(before));
   co_return pulling->result;
 }
 

@@ -7,8 +7,10 @@
 
 #include "model/service.h"
 #include "service/image_pins.h"
+#include "service/released_image.h"
 #include "service/releases.h"
 #include "swarm/times.h"
+#include "swarmd/v1/releases.pb.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -69,11 +71,31 @@ void OrderRemoval(const std::string& node, const api::Image& image, Removal* rem
                                                                           : image.name());
 }
 
-void OrderEnginePrune(const std::string& node, const ServicesByImage& services, Removal* removal) {
+// Returns the names and digests that engines keep. They include the digests that only one node
+// vouches for, because that node may have the only copy, and its tag may have moved on.
+std::set<std::string> KeptInEngines(const ServicesByImage& services, const Reader& reader) {
+  std::set<std::string> out;
+  for (const auto& [image, service] : services) out.insert(image);
+  const auto add = [&out](const api::ImagePin& pin) {
+    for (const auto& [node, digest] : pin.node_digests()) out.insert(digest);
+  };
+  for (const auto& record : swarm::services::kImagePins.List(reader))
+    std::ranges::for_each(record.value.pins(), add);
+  (void)reader.ForEach<pb::Resource>(
+      By::OfKind(swarm::services::kReleaseKind), [&add](const pb::Resource& record) {
+        api::Release release;
+        if (!record.payload().UnpackTo(&release)) return;
+        for (const auto& [name, service] : release.services())
+          add(swarm::services::PinOfReleasedImage(service.image_digest()));
+      });
+  return out;
+}
+
+void OrderEnginePrune(const std::string& node, const std::set<std::string>& kept,
+                      Removal* removal) {
   api::ImageOrder& order = removal->orders[node];
   if (!order.has_prune()) order.mutable_remove();
-  api::ImageOrder::EnginePrune& prune = *order.mutable_engine_prune();
-  for (const auto& [image, service] : services) prune.add_keep(image);
+  order.mutable_engine_prune()->mutable_keep()->Assign(kept.begin(), kept.end());
 }
 
 // Returns the images that `text` selects by name, ID prefix or digest. Names are matched before
@@ -184,16 +206,17 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
       if (!needed) OrderRemoval(node, image, &out);
     }
   }
+  const std::set<std::string> kept = KeptInEngines(services, reader);
   for (const std::string& node : directory.Nodes()) {
-    if (directory.HasEngine(node)) OrderEnginePrune(node, services, &out);
+    if (directory.HasEngine(node)) OrderEnginePrune(node, kept, &out);
   }
   return out;
 }
 
 Removal PlanEnginePrune(const std::vector<std::string>& nodes, const Reader& reader) {
-  const ServicesByImage services = ImagesOfServices(reader, true);
+  const std::set<std::string> kept = KeptInEngines(ImagesOfServices(reader, true), reader);
   Removal out;
-  for (const std::string& node : nodes) OrderEnginePrune(node, services, &out);
+  for (const std::string& node : nodes) OrderEnginePrune(node, kept, &out);
   return out;
 }
 
