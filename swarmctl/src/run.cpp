@@ -16,6 +16,7 @@
 #include "manager/adapter.h"
 #include "output/words.h"
 #include "output/wrap.h"
+#include "stacks/short_names.h"
 
 namespace swarm::ctl {
 namespace {
@@ -305,8 +306,9 @@ class Session {
     }
     Client client([&] { return environment.connect(socket); }, Options(flags));
     timed = &client;
+    Status status = ExpandServiceFlags(client, environment, &flags);
     Invocation run(client, environment, std::move(flags), arguments_);
-    Status status = path_.back()->run(run);
+    if (status.ok()) status = path_.back()->run(run);
     for (const Status& complaint : run.complaints) {
       if (status.ok() && &complaint == &run.complaints.back()) {
         status = complaint;

@@ -68,6 +68,21 @@ TEST_F(EventsTest, FiltersAndFormatsEvents) {
   EXPECT_THAT(shown({"--since", "soon"}), HasSubstr("Error: --since must be a time"));
 }
 
+TEST_F(EventsTest, FiltersByTheKeysOfTheProject) {
+  files_["compose.yaml"] = "{name: shop, services: {web: {image: a}}}";
+  watch_->Tell(pb::WatchMessage());
+  for (const char* name : {"shop_web", "blog_web"}) {
+    pb::WatchMessage message = Scaled();
+    pb::Service& service = *message.mutable_events(0)->mutable_object()->mutable_service();
+    service.mutable_spec()->mutable_annotations()->set_name(name);
+    watch_->Tell(message);
+  }
+  manager_->watches = {watch_};
+  EndAfter(1);
+  EXPECT_EQ(Run({"events", "-f", "service=web", "--format={{.Actor.Attributes.name}}"}).out,
+            "shop_web\n");
+}
+
 // The manager's log has no previous versions. For a removed object, it has only the ID, and no
 // time.
 TEST_F(EventsTest, SinceReplaysPastEvents) {

@@ -5,6 +5,7 @@
 #include "objects.h"
 #include "output/meter.h"
 #include "storage/local_volumes.h"
+#include "swarmd/v1/gateway.pb.h"
 #include "swarmd/v1/grants.pb.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/releases.pb.h"
@@ -92,12 +93,27 @@ TEST_F(ProjectFolderTest, AChangeIsRefusedIfANameMeansTwoServices) {
   EXPECT_THAT(Run({"service", "inspect", "web", "--format=json"}).out, HasSubstr("shop_web"));
 }
 
+TEST_F(ProjectFolderTest, TheFlagOfAPluginTakesAKey) {
+  Answer("SetTrustedProxies", swarmd::v1::GatewaySettings());
+  Run({"gateway", "trust", "--service", "web", "--proxy-protocol", "--service", "absent"});
+  const auto sent = Request<swarmd::v1::TrustedProxies>("SetTrustedProxies");
+  EXPECT_THAT(sent.services(), testing::ElementsAre("shop_web", "absent"));
+  EXPECT_TRUE(sent.proxy_protocol());
+}
+
 TEST_F(ProjectFolderTest, AKeyMeansTheProjectsVolume) {
   EXPECT_EQ(RemoveVolume("data"), "shop_data");
   EXPECT_EQ(RemoveVolume("logs"), "journal");
   EXPECT_EQ(RemoveVolume("other"), "other");
   volumes_.add_volumes()->mutable_volume()->set_name("data");
   EXPECT_EQ(RemoveVolume("data"), "data");
+  volumes_.add_volumes()->mutable_volume()->set_name("shop_data");
+  EXPECT_THAT(RemoveVolume("data"), HasSubstr("may be this project's volume shop_data"));
+}
+
+TEST_F(ProjectFolderTest, AKeyDoesNotHideAClusterVolume) {
+  Answer("ListVolumes", Make<pb::ListVolumesResponse>(
+                            "volumes { id: 'v1' spec { annotations { name: 'data' } } }"));
   volumes_.add_volumes()->mutable_volume()->set_name("shop_data");
   EXPECT_THAT(RemoveVolume("data"), HasSubstr("may be this project's volume shop_data"));
 }

@@ -10,8 +10,10 @@
 #include "cli/command.h"
 #include "cli/filters.h"
 #include "cli/registration.h"
+#include "convert/stack.h"
 #include "manager/feed.h"
 #include "output/listing.h"
+#include "stacks/short_names.h"
 #include "swarm/times.h"
 #include "tasks/logs.h"
 
@@ -59,7 +61,9 @@ class EventFilter {
                         return Status::Ok();
                       }});
     }
-    return ReadFilters(run, keys);
+    SWARM_RETURN_IF_ERROR(ReadFilters(run, keys));
+    AddNamesInProject(run);
+    return Status::Ok();
   }
 
   bool Fits(const changes::Change& change, Client& client) const {
@@ -85,6 +89,21 @@ class EventFilter {
   }
 
  private:
+  // Asks no manager, because a service may have been removed, or not be deployed yet.
+  void AddNamesInProject(Invocation& run) {
+    if (!wanted_.contains("service") && !wanted_.contains("name")) return;
+    const auto stack = StackOfProject(run);
+    if (!stack.ok()) return;
+    for (auto& [key, values] : wanted_) {
+      if (key != "service" && key != "name") continue;
+      for (const std::string& value : std::vector(values)) {
+        // A name may be that of a task, such as "web.1", whose dot stays.
+        values.push_back(
+            ToLower(key == "name" ? *stack + "_" + value : convert::ServiceName(*stack, value)));
+      }
+    }
+  }
+
   bool Has(const std::string& key, const std::vector<std::string>& values) const {
     const auto wanted = wanted_.find(key);
     if (wanted == wanted_.end()) return true;

@@ -64,6 +64,8 @@ Result<std::optional<pb::Service>> FindOwnService(Invocation& run, const std::st
 }
 
 Result<bool> HasVolumeNamed(Client& client, const std::string& name) {
+  const auto of_cluster = FindVolume(client, name);
+  if (of_cluster.ok() && of_cluster->spec().annotations().name() == name) return true;
   ListLocalVolumesRequest request;
   request.set_name(name);
   const auto local = ListLocalVolumes(client, request);
@@ -129,6 +131,31 @@ Result<std::optional<pb::Service>> FindServiceByShortName(Invocation& run,
   if (names.size() < 2) return found;
   return Status(Code::kNotFound, Escaped("several services are called " + name + "; choose from " +
                                          Shortened(Join(names, ", "), 200)));
+}
+
+Status ExpandServiceFlags(Client& client, const Environment& environment, Flags* flags) {
+  const auto names_services = [flags](const FlagSpec& flag) {
+    return flag.completes == Completes::kServices && flag.kind == FlagKind::kRepeated &&
+           flags->Given(flag.name);
+  };
+  if (std::ranges::none_of(flags->specs(), names_services)) return Status::Ok();
+  Invocation run(client, environment, *flags, {});
+  std::vector<FlagSpec> others;
+  std::vector<std::string> words;
+  for (const FlagSpec& flag : flags->specs()) {
+    if (!names_services(flag)) {
+      others.push_back(flag);
+      continue;
+    }
+    for (const std::string& text : flags->Strings(flag.name)) {
+      const auto service = FindNamedService(run, text, Purpose::kChange);
+      if (!service.ok() && service.status().code() != Code::kNotFound) return service.status();
+      words.push_back("--" + flag.name + "=" + (service.ok() ? NameOf(*service) : text));
+    }
+  }
+  *flags = Flags(run.flags.specs());
+  flags->Inherit(run.flags, others);
+  return flags->Parse(words);
 }
 
 Result<pb::Task> FindNamedTask(Invocation& run, const std::string& text, Purpose purpose) {

@@ -26,6 +26,10 @@ Result<pb::Service> FindNamedService(Invocation& run, const std::string& text, P
 // or nullopt. Several matches are an error. In a project's folder, only its own services match.
 Result<std::optional<pb::Service>> FindServiceByShortName(Invocation& run, const std::string& name);
 
+// Puts full names into the repeatable flags that Completes::kServices marks. So the commands of
+// plugins, which cannot read a project, take short names too. A name that means no service stays.
+Status ExpandServiceFlags(Client& client, const Environment& environment, Flags* flags);
+
 // Like FindTask, but "web.1" may also be a task of the project's service "web".
 Result<pb::Task> FindNamedTask(Invocation& run, const std::string& text, Purpose purpose);
 
