@@ -51,25 +51,29 @@ std::string ServiceKey(const pb::Service& service) {
 Result<Selection> SelectServices(Invocation& run, const std::vector<std::string>& keys) {
   SWARM_ASSIGN_OR_RETURN(Selection out, ReadFiles(run));
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, out.stack));
-  const auto is_known = [&](const std::string& key) {
-    return out.project ? out.project->origins.services.contains(key)
-                       : std::ranges::contains(stored.services(), key, ServiceKey);
-  };
+  // Compare services by their names, because a dot in a key is a hyphen there.
+  std::set<std::string> defined;
+  if (out.project) {
+    for (const auto& [key, file] : out.project->origins.services)
+      defined.insert(convert::ServiceName(out.stack, key));
+  } else {
+    for (const pb::Service& service : stored.services()) defined.insert(NameOf(service));
+  }
   for (const std::string& key : keys) {
-    if (!is_known(key)) return Status(Code::kNotFound, "no such service: " + Escaped(key));
+    if (!defined.contains(convert::ServiceName(out.stack, key)))
+      return Status(Code::kNotFound, "no such service: " + Escaped(key));
   }
   out.all.assign(stored.services().begin(), stored.services().end());
   const auto active = out.project ? convert::ServiceNames(*out.project) : std::set<std::string>();
   for (const pb::Service& service : stored.services()) {
     if (model::Of(service).IsOneOff()) continue;
     const bool is_active = !out.project || active.contains(NameOf(service));
-    // A dot in a key is a hyphen in the service's name.
     const auto is_named = [&](const std::string& key) {
       return convert::ServiceName(out.stack, key) == NameOf(service);
     };
     if (keys.empty() ? is_active : std::ranges::any_of(keys, is_named)) {
       out.services.push_back(service);
-    } else if (!is_active && !is_known(ServiceKey(service))) {
+    } else if (!is_active && !defined.contains(NameOf(service))) {
       out.orphans.push_back(service);
     }
   }
