@@ -9,9 +9,12 @@
 #include <chrono>
 #include <filesystem>
 #include <map>
+#include "base/fd.h"
 #include "base/host_port.h"
 #include "cli/credentials.h"
 #include "cli/errors.h"
+#include "image/calls.h"
+#include "output/meter.h"
 #include "output/words.h"
 #include "pki/certificate.h"
 
@@ -19,9 +22,6 @@ namespace swarm::ctl {
 namespace {
 
 constexpr const char* kRemoteScript =
-#include "base/fd.h"
-#include "image/calls.h"
-#include "output/meter.h"
 #include "remote_script.inc"
     ;
 // The remote command's output is printed between these marks, so a missing mark means a failed
