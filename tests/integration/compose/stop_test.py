@@ -70,7 +70,7 @@ class StopTest(Rig):
         self.assertEqual(self.states(),
                          ["db exited", "deaf exited", "migrate exited", "reader running", "web exited"])
         self.assertEqual(self.compose("logs --no-log-prefix db"), "up\n")
-        self.assertIn("No problems", self.ctl("status"))
+        self.assertRegex(self.ctl("status"), "(No problems|nothing wrong). Services: 1 running, 5 stopped")
         self.assertIn("0/1 stopped", self.ctl("service", "ls"))
         self.ctl("volume", "prune", "--all", "--force")
         self.compose("-p shop start web deaf")
