@@ -11,6 +11,7 @@
 #include "errors.h"
 #include "gotext/gotext.h"
 #include "mesh/ports.h"
+#include "model/service.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -47,6 +48,12 @@ Status CheckAgainstAll(const PortIndex& ours, const Ports& theirs, const pb::Ser
     }
   }
   return Status::Ok();
+}
+
+// Only within a stack, so that nobody gets the clients of another deployer's service.
+bool MayBorrowPorts(const pb::ServiceSpec& spec, const pb::Service& lender) {
+  return model::Of(spec).IsOneOff() && !constraint::UsesIngress(spec) &&
+         model::Of(lender).IsStopped() && model::Of(spec).stack() == model::Of(lender).stack();
 }
 
 Status Missing(const std::string& word, const std::vector<std::string>& names) {
@@ -94,7 +101,7 @@ Status CheckPortConflicts(const pb::ServiceSpec& spec, std::string_view own_id,
       const auto same = ours.find({number, pb::PortConfig::TCP});
       if (same != ours.end()) conflict = Conflict(*same->second, other, "its domain's internal");
     }
-    if (other.id() == own_id || !conflict.ok()) return conflict.ok();
+    if (other.id() == own_id || !conflict.ok() || MayBorrowPorts(spec, other)) return conflict.ok();
     conflict = CheckAgainstAll(ours, other.spec().endpoint().ports(), other);
     if (conflict.ok()) conflict = CheckAgainstAll(ours, other.endpoint().ports(), other);
     return conflict.ok();

@@ -10,6 +10,7 @@
 #include "conditions/node_report.h"
 #include "model/service.h"
 #include "registrar.h"
+#include "service_checks.h"
 #include "service_methods.h"
 #include "slots/stops.h"
 #include "swarm/batch.h"
@@ -79,6 +80,10 @@ void StartService(Call call, std::shared_ptr<const StartServiceRequest> request)
   if (model::Of(*service).IsOneOff()) {
     return call.reply(Precondition("service " + model::Of(*service).name() +
                                    " belongs to `swarmctl run`; repeat that command instead"));
+  }
+  if (model::Of(*service).IsStopped()) {
+    if (const Status taken = CheckPortConflicts(service->spec(), service->id(), *view); !taken.ok())
+      return call.reply(taken);
   }
   std::vector<std::string> idle;
   if (!model::Of(*service).IsJob()) idle = TasksOfIdleSlots(TasksOfService(*view, service->id()));

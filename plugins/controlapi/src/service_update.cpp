@@ -41,7 +41,8 @@ Status CheckRequest(const Request& request, const Reader& view) {
   }
   const bool same_endpoint =
       stored->spec().has_endpoint() && Same(request.spec().endpoint(), stored->spec().endpoint());
-  if (!request.spec().has_endpoint() || same_endpoint) return Status::Ok();
+  const bool starts = model::Of(*stored).IsStopped() && !model::Of(request.spec()).IsStopped();
+  if (!request.spec().has_endpoint() || (same_endpoint && !starts)) return Status::Ok();
   return CheckPortConflicts(request.spec(), request.service_id(), view);
 }
 
@@ -83,7 +84,8 @@ Status CheckPreviousSpec(const pb::Service& service, const Reader& reader) {
                         " cannot return to its previous version, because " + removed +
                         " has been removed since; deploy that version again");
   }
-  if (Same(previous.endpoint(), service.spec().endpoint())) return Status::Ok();
+  if (Same(previous.endpoint(), service.spec().endpoint()) && !model::Of(service).IsStopped())
+    return Status::Ok();
   return CheckPortConflicts(previous, service.id(), reader);
 }
 

@@ -63,6 +63,41 @@ TEST_F(LifecycleCallsTest, AnUpdateLeavesNoStoppedVersionToRollBackTo) {
   EXPECT_FALSE(model::Of(Web()->previous_spec()).IsStopped());
 }
 
+TEST_F(LifecycleCallsTest, AOneOffJobOfTheStackBorrowsThePortOfAStoppedService) {
+  pb::Service proxy;
+  proxy.set_id("proxy");
+  *proxy.mutable_spec() = ASpec("proxy");
+  pb::PortConfig& port = *proxy.mutable_spec()->mutable_endpoint()->add_ports();
+  port.set_target_port(80);
+  port.set_published_port(80);
+  Put(proxy);
+  const auto ask = [this]<class Request, class Response>(UnaryMethod<Request, Response> method) {
+    Request request;
+    request.set_service_id("proxy");
+    return Call<Response>(method.path, request).status();
+  };
+  const auto borrow = [&](bool is_one_off, const std::string& stack) {
+    pb::CreateServiceRequest request;
+    pb::ServiceSpec& spec = *request.mutable_spec() = ASpec("certbot");
+    spec.mutable_replicated_job();
+    *spec.mutable_endpoint()->add_ports() = port;
+    spec.mutable_endpoint()->mutable_ports(0)->set_publish_mode(pb::PortConfig::HOST);
+    auto* labels = spec.mutable_annotations()->mutable_labels();
+    if (is_one_off) option::kRunOf.Set(labels, "web");
+    if (!stack.empty()) model::SetStack(stack, labels);
+    return Call<pb::CreateServiceResponse>(pb::Control::kCreateService.path, request).status();
+  };
+  const auto is_taken = [](const Status& status) {
+    return status.message().contains("port '80' is already in use");
+  };
+  EXPECT_PRED1(is_taken, borrow(true, ""));
+  ASSERT_TRUE(ask(Lifecycle::kStopService).ok());
+  EXPECT_PRED1(is_taken, borrow(false, ""));
+  EXPECT_PRED1(is_taken, borrow(true, "other"));
+  ASSERT_EQ(borrow(true, ""), Status::Ok());
+  EXPECT_PRED1(is_taken, ask(Lifecycle::kStartService));
+}
+
 TEST_F(LifecycleCallsTest, AStartFreesOnlyTheSlotsThatHaveEnded) {
   AddTask("crashed", 1, pb::FAILED);
   AddTask("successor", 1, pb::RUNNING);
