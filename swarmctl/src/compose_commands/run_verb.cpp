@@ -8,7 +8,8 @@ namespace {
 
 Status RunComposeRun(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("name a service");
-  SWARM_ASSIGN_OR_RETURN(const RunSource source, FindRunSourceByKey(run, run.arguments[0]));
+  SWARM_ASSIGN_OR_RETURN(RunSource source, FindRunSourceByKey(run, run.arguments[0]));
+  source.of_dependencies = convert::Recreation::kIfChanged;
   return RunOneOff(run, source, RunHandle::kContainerId);
 }
 
@@ -24,8 +25,8 @@ Command ComposeRunCommand() {
   command.about =
       "The container follows the Compose files as they are now, and the service's dependencies "
       "are\n"
-      "started. The deployed service does not change. The container is removed when the command "
-      "exits.";
+      "started or updated. The service itself does not change. The container is removed at the "
+      "end.";
   command.words_before_command = 0;
   return command;
 }

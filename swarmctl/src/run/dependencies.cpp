@@ -51,6 +51,11 @@ Result<bool> MeetsCondition(const pb::Service& service, Condition condition,
   bool is_met = !newest.empty() || has_no_replicas;
   for (const pb::Task& task : newest | std::views::values) {
     const pb::TaskState state = task.status().state();
+    // A node that is drained or down keeps its last task of a global service.
+    const bool is_withdrawn =
+        is_global && task.desired_state() > pb::COMPLETE &&
+        (state <= pb::RUNNING || state == pb::SHUTDOWN || state == pb::ORPHANED);
+    if (is_withdrawn) continue;
     const std::string& error = task.status().err();
     const bool is_unhealthy =
         condition == Condition::kHealthy && conditions::IsUnready(state, error);
@@ -77,13 +82,14 @@ Status AwaitCondition(Invocation& run, const std::string& name, Condition condit
 
 }  // namespace
 
-Status StartDependencies(Invocation& run, const convert::Stack& stack, const std::string& key) {
+Status StartDependencies(Invocation& run, const convert::Stack& stack, const std::string& key,
+                         convert::Recreation recreation) {
   auto needs = NeedsOf(stack, key);
   if (run.flags.Bool("no-deps")) needs.clear();
   UpOptions options{.removes_orphans = run.flags.Bool("remove-orphans")};
   if (needs.empty() && !options.removes_orphans) return Status::Ok();
   options.scope.services = needs | std::views::keys | std::ranges::to<std::vector>();
-  options.scope.of_named = options.scope.of_dependencies = convert::Recreation::kNever;
+  options.scope.of_named = options.scope.of_dependencies = recreation;
   SWARM_RETURN_IF_ERROR(BringUp(run, stack, options));
   if (run.flags.Bool("dry-run")) return Status::Ok();
   for (const auto& [other, need] : needs) {

@@ -8,8 +8,9 @@
 
 namespace swarm::ctl {
 
-// Deploys the dependencies that do not run, and waits for the conditions of `depends_on`. It obeys
-// the flags no-deps and remove-orphans.
-Status StartDependencies(Invocation& run, const convert::Stack& stack, const std::string& key);
+// Brings the dependencies up, and waits for the conditions of `depends_on`. It obeys the flags
+// no-deps and remove-orphans.
+Status StartDependencies(Invocation& run, const convert::Stack& stack, const std::string& key,
+                         convert::Recreation recreation);
 
 }  // namespace swarm::ctl

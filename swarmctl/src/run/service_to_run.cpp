@@ -278,7 +278,8 @@ Result<ServiceToRun> PrepareServiceToRun(Invocation& run, const RunSource& sourc
   Invocation check(run.client, preparation.environment, run.flags,
                    std::vector(names_stack ? 1 : 0, project.name));
   SWARM_RETURN_IF_ERROR(CheckFormerName(check, project.naming, &stack));
-  SWARM_RETURN_IF_ERROR(StartDependencies(preparation, stack, project.service));
+  SWARM_RETURN_IF_ERROR(
+      StartDependencies(preparation, stack, project.service, source.of_dependencies));
   return RunPreparation(preparation, std::move(stack), project.service).Run();
 }
 

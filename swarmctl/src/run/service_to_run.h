@@ -18,10 +18,11 @@ struct ServiceToRun {
   std::map<std::string, convert::StackVolume> volumes;  // the project's, by their keys
 };
 
-// One of the two is set. The project's `service` is the service's key.
+// Either `project` or `deployed` is set. The project's `service` is the service's key.
 struct RunSource {
   std::optional<compose::Project> project;
   std::optional<pb::Service> deployed;
+  convert::Recreation of_dependencies = convert::Recreation::kNever;
 };
 
 // `name` is a key in the files, or any name of a deployed service. It changes nothing.

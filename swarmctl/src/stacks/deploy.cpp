@@ -452,11 +452,4 @@ Status BringUp(Invocation& run, convert::Stack stack, const UpOptions& options) 
   return status;
 }
 
-Status EnsureServices(Invocation& run, convert::Stack stack, std::vector<std::string> keys) {
-  return BringUp(run, std::move(stack),
-                 {.scope = {.services = std::move(keys),
-                            .of_named = convert::Recreation::kNever,
-                            .of_dependencies = convert::Recreation::kNever}});
-}
-
 }  // namespace swarm::ctl

@@ -31,8 +31,4 @@ struct UpOptions {
 // and obeys the flags build, no-build, pull, quiet-build, quiet-pull, progress and dry-run.
 Status BringUp(Invocation& run, convert::Stack stack, const UpOptions& options);
 
-// Creates the stack's networks, secrets and configs, and brings these services up with their
-// dependencies, as `up -d --no-recreate` does. `keys` may be empty.
-Status EnsureServices(Invocation& run, convert::Stack stack, std::vector<std::string> keys);
-
 }  // namespace swarm::ctl

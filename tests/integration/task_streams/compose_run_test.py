@@ -141,6 +141,22 @@ class ComposeRunTest(NamespaceCluster):
         self.compose("stop", "pool")
         self.assertEqual(self.sh("run pool", "echo runs"), "runs\n")
 
+    def try_override(self):
+        override = self.project / "compose.override.yaml"
+        override.write_text("services: {db: {environment: {MARK: new}},"
+                            " pool: {depends_on: [db], ports: ['8091:80']}}")
+        self.sh("run pool", "true")
+        self.assertEqual(self.sh("exec db", "echo $MARK"), "new\n")
+        self.compose("up", "-d", "pool")
+        self.sh("run --service-ports pool", "true", code=1)
+        self.assertIn("already in use", self.said)
+        self.compose("stop", "pool")
+        self.sh("run -d --name borrower --service-ports pool", "sleep 900")
+        self.compose("start", "pool", code=1)
+        self.assertIn("already in use", self.said)
+        self.ctl("service", "rm", "near_run-borrower")
+        self.compose("start", "pool")
+
     def try_interrupts(self):
         script = "trap 'echo interrupted' INT; echo ready; while :; do sleep 900 & wait; done"
         before = self.services()
@@ -159,7 +175,7 @@ class ComposeRunTest(NamespaceCluster):
         shared = [self.try_before_the_first_deployment, self.try_edited_files, self.try_exec, self.try_cp,
                   self.try_interrupts]
         for name, self.connection, steps in [
-                ("near", ["-s", "/run/n2.sock"], [*shared, self.try_flags]),
+                ("near", ["-s", "/run/n2.sock"], [*shared, self.try_flags, self.try_override]),
                 ("far", ["-s", "tcp://10.77.0.1", "--credentials", self.home / "ci"], shared)]:
             self.project = Path(self.home, name)
             for step in steps:
