@@ -160,6 +160,18 @@ Status RemoveImagesOf(Invocation& run, const Selection& selection) {
   return Status::Ok();
 }
 
+// As under Compose, the data of services and volumes that the files no longer define stays.
+void LimitToFiles(const Invocation& run, const compose::Project& project, StackParts* parts) {
+  parts->declared_payloads = convert::OwnPayloadNames(project);
+  parts->external_volumes = convert::ExternalVolumeNames(project);
+  std::set<std::string>& deletable = parts->deletable_volumes.emplace();
+  for (const config::Entry& entry : convert::Fields(project.root)["volumes"].entries())
+    deletable.insert(convert::VolumeName(project, entry.key));
+  if (!run.arguments.empty()) return;
+  parts->declared_volumes = convert::UsedVolumeNames(project);
+  parts->earlier_services = convert::ServiceNames(project);
+}
+
 Status ComposeDown(Invocation& run) {
   const std::string images = run.flags.String("rmi");
   if (!images.empty() && images != "all" && images != "local")
@@ -173,10 +185,9 @@ Status ComposeDown(Invocation& run) {
   parts.named_volumes = parts.anonymous_volumes;
   parts.declared_payloads.emplace();
   if (selection.project) {
-    parts.declared_payloads = convert::OwnPayloadNames(*selection.project);
-    parts.external_volumes = convert::ExternalVolumeNames(*selection.project);
-    if (run.arguments.empty())
-      parts.declared_volumes = convert::UsedVolumeNames(*selection.project);
+    LimitToFiles(run, *selection.project, &parts);
+  } else if (run.arguments.empty()) {
+    parts.earlier_services.reset();
   }
   SWARM_ASSIGN_OR_RETURN(const bool has_found, RemoveStackParts(run, parts));
   if (!has_found && !selection.project)

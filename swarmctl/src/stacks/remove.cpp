@@ -268,6 +268,8 @@ Result<std::set<std::string>> DeclaredVolumes(Invocation& run, const StackParts&
     collect(service.spec(), true, &declared);
     collect(service.spec(), false, &external);
   }
+  if (const auto& deletable = parts.deletable_volumes)
+    std::erase_if(declared, [&](const std::string& name) { return !deletable->contains(name); });
   if (declared.empty()) return declared;
   if (const auto releases = ListReleases(run.client, stack); releases.ok()) {
     for (const auto& release : *releases) {
@@ -295,20 +297,24 @@ bool IsRemoved(const StackParts& parts, const std::string& service) {
 
 // Moves the volumes that --volumes deletes out of `data`, and returns their names.
 Result<std::set<std::string>> TakeOwnVolumes(Invocation& run, const StackParts& parts,
-                                             bool is_whole_stack, std::vector<LocalVolume>* data) {
+                                             std::vector<LocalVolume>* data) {
   std::set<std::string> declared;
   if (parts.named_volumes) {
     SWARM_ASSIGN_OR_RETURN(declared, DeclaredVolumes(run, parts));
   }
   const auto is_of_removed = [&parts](const LocalVolume::Claim& claim) {
-    return IsRemoved(parts, claim.service());
+    return IsRemoved(parts, claim.service()) ||
+           (parts.earlier_services && parts.earlier_services->contains(claim.service()));
   };
   std::set<std::string> names;
   for (const LocalVolume& copy : *data) {
     const NodeVolume& volume = copy.volume();
     if (volume.kind() == NodeVolume::FOLDER) continue;
+    const bool is_of_removed_slot =
+        std::ranges::contains(parts.services, volume.slot().service_id(), &pb::Service::id);
     const bool is_anonymous = volume.kind() == NodeVolume::SLOT && parts.anonymous_volumes &&
-                              (is_whole_stack || std::ranges::any_of(copy.claims(), is_of_removed));
+                              (!parts.earlier_services || is_of_removed_slot ||
+                               std::ranges::any_of(copy.claims(), is_of_removed));
     if (is_anonymous || declared.contains(volume.name())) names.insert(volume.name());
   }
   std::erase_if(*data,
@@ -436,9 +442,10 @@ Status RemoveStack(Invocation& run, const std::string& name,
                          .services = {own.services().begin(), own.services().end()},
                          .anonymous_volumes = run.flags.Bool("volumes"),
                          .named_volumes = run.flags.Bool("volumes"),
-                         .external_volumes = external};
+                         .external_volumes = external,
+                         .earlier_services = std::nullopt};
   SWARM_ASSIGN_OR_RETURN(std::vector<LocalVolume> data, DataOfStack(run, parts));
-  SWARM_ASSIGN_OR_RETURN(const auto to_delete, TakeOwnVolumes(run, parts, true, &data));
+  SWARM_ASSIGN_OR_RETURN(const auto to_delete, TakeOwnVolumes(run, parts, &data));
   const std::vector<LocalVolume> unrecorded = UnrecordedBinds(run.client, parts.services, data);
   SWARM_RETURN_IF_ERROR(RemoveDependantsFirst(run, parts));
   // A release that was in progress may have created more services before the first removal.
@@ -467,8 +474,7 @@ Result<bool> RemoveStackParts(Invocation& run, const StackParts& parts) {
   std::set<std::string> to_delete;
   if (parts.anonymous_volumes) {
     SWARM_ASSIGN_OR_RETURN(std::vector<LocalVolume> data, DataOfStack(run, parts));
-    SWARM_ASSIGN_OR_RETURN(
-        to_delete, TakeOwnVolumes(run, parts, is_whole_stack && parts.shared_objects, &data));
+    SWARM_ASSIGN_OR_RETURN(to_delete, TakeOwnVolumes(run, parts, &data));
   }
   SWARM_RETURN_IF_ERROR(RemoveDependantsFirst(run, parts));
   if (!to_delete.empty()) SWARM_RETURN_IF_ERROR(DeleteVolumes(run, parts, to_delete));

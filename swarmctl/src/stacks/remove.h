@@ -32,6 +32,11 @@ struct StackParts {
   bool named_volumes = false;      // those that `services` mount, and `declared_volumes`
   std::set<std::string> declared_volumes = {};
   std::set<std::string> external_volumes = {};
+  // If set, other named volumes stay, such as those that only orphans mount.
+  std::optional<std::set<std::string>> deletable_volumes = {};
+  // Services that may have been removed earlier, and whose anonymous volumes go too. If unset, all
+  // the stack's anonymous volumes go.
+  std::optional<std::set<std::string>> earlier_services = std::set<std::string>();
   // If set, only these secrets and configs, such as "secret shop_key", and the copies of project
   // files are removed. A deployment could not create the others again.
   std::optional<std::set<std::string>> declared_payloads = {};
