@@ -243,7 +243,7 @@ class StackBuilder {
         auto& need =
             *request.mutable_plan()->mutable_steps(static_cast<int>(steps[name]))->add_needs();
         need.set_step(steps[other]);
-        need.set_waits(true);
+        need.set_waits(!std::ranges::contains(needed.not_awaited(), other));
       }
     }
     SWARM_ASSIGN_OR_RETURN(const auto response,

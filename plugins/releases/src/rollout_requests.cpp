@@ -66,7 +66,10 @@ rollout::MigrationNeeds NeedsAfter(const api::ReleasePlan& plan, const api::Rele
     const auto before = release.migration_needs().find(name);
     if (before == release.migration_needs().end()) continue;
     for (const std::string& needed : before->second.names()) {
-      if (std::ranges::contains(plan.spared(), needed)) direct.add_names(needed);
+      if (!std::ranges::contains(plan.spared(), needed)) continue;
+      direct.add_names(needed);
+      if (std::ranges::contains(before->second.not_awaited(), needed))
+        direct.add_not_awaited(needed);
     }
   }
   return needs;

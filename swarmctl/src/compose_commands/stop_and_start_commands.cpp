@@ -6,6 +6,8 @@
 
 #include "compose_commands/group.h"
 #include "compose_commands/lifecycle_progress.h"
+#include "convert/fields.h"
+#include "convert/stack.h"
 #include "task_io/signals.h"
 
 namespace swarm::ctl {
@@ -27,11 +29,24 @@ Status NothingToStart(const Invocation& run, const Selection& selection) {
           Escaped(what) + "\nhint: `swarmctl compose up -d` creates the containers"};
 }
 
+// Only the files tell which dependencies are optional, as under Compose.
+void MarkOptionalDependencies(const compose::Project& project, Dependencies* dependencies) {
+  for (const config::Entry& service : convert::Fields(project.root)["services"].entries()) {
+    std::vector<Dependency>& own = (*dependencies)[convert::ServiceName(project.name, service.key)];
+    for (const config::Entry& need : convert::Fields(service.value)["depends_on"].entries()) {
+      const auto found =
+          std::ranges::find(own, convert::ServiceName(project.name, need.key), &Dependency::name);
+      if (found != own.end() && convert::Fields(need.value)["required"].text() == "false")
+        found->is_required = false;
+    }
+  }
+}
+
 Status ComposeStart(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Selection selection, SelectServices(run, run.arguments));
   if (selection.services.empty()) return NothingToStart(run, selection);
-  SWARM_ASSIGN_OR_RETURN(const auto dependencies,
-                         RecordedDependencies(run.client, selection.stack));
+  SWARM_ASSIGN_OR_RETURN(auto dependencies, RecordedDependencies(run.client, selection.stack));
+  if (selection.project) MarkOptionalDependencies(*selection.project, &dependencies);
   SWARM_ASSIGN_OR_RETURN(const auto all, DeployedServices(run, selection.stack));
   auto services = WithSteps(WithDependencies(selection.services, all, dependencies), all);
   SWARM_ASSIGN_OR_RETURN(const auto report, ReportContainers(run, services));

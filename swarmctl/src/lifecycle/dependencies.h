@@ -14,6 +14,7 @@ namespace swarm::ctl {
 struct Dependency {
   std::string name;
   bool is_awaited = false;  // it must be healthy, or have completed if it is a job
+  bool is_required = true;  // otherwise its dependant starts even if that wait fails
 };
 // The direct dependencies, by the name of the dependant.
 using Dependencies = std::map<std::string, std::vector<Dependency>>;

@@ -28,10 +28,12 @@ class OrderedChange {
         pacer_(run),
         feed_(run.client, {.kinds = {"service", "task"}}, run.environment.now) {
     for (const pb::Service& service : services)
-      entries_[NameOf(service)] = {service.id(), order.awaits_ready};
+      entries_[NameOf(service)] = {service.id(), order.awaits_ready, order.awaits_ready};
     for (const auto& [name, entry] : entries_) {
-      for (const Dependency& first : FirstOf(name))
+      for (const Dependency& first : FirstOf(name)) {
         entries_.at(first.name).needs_ready |= first.is_awaited;
+        entries_.at(first.name).must_be_ready |= first.is_awaited && first.is_required;
+      }
     }
   }
 
@@ -44,6 +46,7 @@ class OrderedChange {
   struct Entry {
     std::string id;
     bool needs_ready = false;
+    bool must_be_ready = false;
     bool has_begun = false;
     Reach reach = Reach::kNothing;
 
@@ -94,7 +97,7 @@ class OrderedChange {
       const Reach before = std::exchange(entry.reach, Reach::kReady);
       if (const auto seen = all.find(entry.id); seen != all.end()) {
         entry.reach = before;
-        SWARM_ASSIGN_OR_RETURN(entry.reach, change_.Check(seen->second, entry.needs_ready));
+        SWARM_ASSIGN_OR_RETURN(entry.reach, Check(seen->second, &entry));
       }
       has_advanced |= entry.reach > before;
     }
@@ -105,6 +108,15 @@ class OrderedChange {
     }
     if (!has_advanced) looked_at_ = now;
     return has_advanced;
+  }
+
+  Result<Reach> Check(const Observation& seen, Entry* entry) {
+    Result<Reach> reach = change_.Check(seen, entry->needs_ready);
+    if (reach.status().code() != Code::kAborted || !entry->needs_ready || entry->must_be_ready)
+      return reach;
+    run_.Warn(Split(reach.status().message(), '\n').front() + " (no service requires it)");
+    entry->needs_ready = false;
+    return change_.Check(seen, false);
   }
 
   Result<bool> HasNews(const std::vector<std::string>& ids) {
@@ -120,7 +132,8 @@ class OrderedChange {
     std::vector<Entry*> waiting;
     std::vector<Entry*> unblocked;
     const auto is_met = [this](const Dependency& first) {
-      return entries_.at(first.name).reach >= (first.is_awaited ? Reach::kReady : Reach::kDone);
+      const Entry& needed = entries_.at(first.name);
+      return first.is_awaited ? needed.IsOver() : needed.reach >= Reach::kDone;
     };
     for (auto& [name, entry] : entries_) {
       if (entry.has_begun) continue;
