@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "model/service.h"
 #include "pki/web_server.h"
 #include "site_routes.h"
 #include "swarm/times.h"
@@ -170,8 +171,12 @@ void SiteKeeper::Step() {
 
 Millis SiteKeeper::FindFailingHosts(Millis now) {
   std::set<std::string> failing = feed_.FailingHosts();
-  std::erase_if(failing,
-                [this](const std::string& host) { return !table_.hosts().contains(host); });
+  // Errors are expected at a domain whose services are all stopped.
+  std::erase_if(failing, [this](const std::string& host) {
+    const auto is_stopped = [](const Claim& one) { return model::Of(*one.service).IsStopped(); };
+    const auto claims = table_.hosts().find(host);
+    return claims == table_.hosts().end() || std::ranges::all_of(claims->second, is_stopped);
+  });
   Millis report_at = kNever;
   if (table_.hosts().empty() || feed_.HasProxies()) {
     without_proxies_since_ = kNever;

@@ -419,6 +419,34 @@ TEST(RollbackTest, AReturnToAnotherVolumeIsReported) {
   EXPECT_TRUE(replaces_tasks());
 }
 
+TEST(StoppedRollbackTest, StartsOnlyWhatItChangesUnlessTheStackIsStopped) {
+  Release target;
+  target.set_stack("s");
+  rollout::Services stored;
+  for (const char* name : {"s_a", "s_b"}) {
+    pb::ServiceSpec& spec = *(*target.mutable_services())[name].mutable_spec();
+    spec.mutable_annotations()->set_name(name);
+    model::SetStack("s", spec.mutable_annotations()->mutable_labels());
+    spec.mutable_task()->mutable_container()->set_image("app:1");
+    *stored.Add()->mutable_spec() = spec;
+  }
+  const auto stop = [&stored](int index) {
+    option::kStopped.Set(stored[index].mutable_spec()->mutable_annotations()->mutable_labels(),
+                         "true");
+  };
+  const auto stays_stopped = [&] {
+    const rollout::ServicePlan plan = rollout::PlanRollback(target, {stored}).value();
+    return model::Of(plan.services.at(0).spec).IsStopped();
+  };
+  stop(0);
+  EXPECT_TRUE(stays_stopped());
+  stored[0].mutable_spec()->mutable_task()->mutable_container()->set_image("app:2");
+  EXPECT_FALSE(stays_stopped());
+  stored[0].mutable_spec()->mutable_task()->mutable_container()->set_image("app:1");
+  stop(1);
+  EXPECT_FALSE(stays_stopped());
+}
+
 // The profile of `tool` was off in release 2, so it kept the copy of release 1.
 TEST(RollbackCopiesTest, EveryServiceDeliversTheFilesThatTheVolumeHadInTheRelease) {
   rollout::Releases history;

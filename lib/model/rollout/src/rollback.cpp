@@ -114,6 +114,22 @@ void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, S
   }
 }
 
+// A stopped service stays stopped if the rollback has nothing else to change in it, unless the
+// whole stack is stopped.
+void KeepStopped(const std::string& stack, const RollbackFacts& facts, ServiceStep* step) {
+  const auto runs = [&stack](const pb::Service& one) {
+    return IsServiceOf(stack, one) && !model::Of(one).IsStopped();
+  };
+  if (step->stored == nullptr || !model::Of(*step->stored).IsStopped() ||
+      std::ranges::none_of(facts.services, runs))
+    return;
+  ServiceStep stopped = *step;
+  option::kStopped.Set(stopped.spec.mutable_annotations()->mutable_labels(), "true");
+  ServicePlan unused;
+  ChooseAction(stack, facts.names, &stopped, &unused);
+  if (stopped.action == Action::kNone) step->spec = std::move(stopped.spec);
+}
+
 // Plans a service that the target release does not have. It is removed, unless it runs only once.
 void PlanExtraService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
   // Spare migrations: if they were removed, the next deployment would run them again.
@@ -243,6 +259,7 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
       for (std::string& text : ReturningMounts(step.stored->spec(), step.spec))
         plan.warnings.push_back(std::move(text));
     }
+    KeepStopped(target.stack(), facts, &step);
     ChooseAction(target.stack(), facts.names, &step, &plan);
     AddHiddenChanges(*service, newest, &step);
   }
