@@ -88,6 +88,7 @@ constexpr std::pair<std::string_view, std::string_view> kExamples[] = {
     {"stack deploy", "swarmctl stack deploy shop --dry-run"},
     {"stack deploy", "swarmctl stack deploy shop"},
     {"stack deploy", "swarmctl stack deploy shop --atomic --timeout 5m"},
+    {"stack env import", "swarmctl stack env import --stack shop production.env"},
     {"stack env set", "swarmctl stack env set --stack shop SMTP_HOST=mail.example.com"},
     {"stack history", "swarmctl stack history shop"},
     {"stack logs",

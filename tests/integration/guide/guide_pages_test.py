@@ -101,6 +101,11 @@ class GuideTest(GatewayRig):
                 self.variables["ci"]["SWARM_GRANT"] = GRANT.search(self.printed[step.text])[0]
         self.assertFalse(before, f"{page}.md lacks these headings")
 
+    def play_deploy(self):
+        """The first release converges while the reader edits the site."""
+        self.play("deploy", {"Change it, and go back": lambda: until(
+            lambda: "converged" in self.ctl("stack", "history", "shop"))})
+
     def expect(self, part_of_command, pattern):
         output, = (text for command, text in self.printed.items() if part_of_command in command)
         self.assertRegex(output, pattern)
@@ -135,7 +140,7 @@ class GuideTest(GatewayRig):
     def test_pages(self):
         self.play("install")
         self.expect("node ls", "m1 .*READY")
-        self.play("deploy")
+        self.play_deploy()
         self.play("database", {"Move it to another node": lambda: self.add_node(2)})
         self.assertRegex(self.ctl("volume", "ls"), "shop_data .*m2")
         self.play("domain")

@@ -34,7 +34,7 @@ class ExamplesTest(guide_pages_test.GuideTest):
 
     def test_examples(self):
         self.untried = {command for command in all_commands() if examples_of(command)}
-        self.play("deploy")
+        self.play_deploy()
         self.play("database", {"Move it to another node": lambda: self.add_node(2)})
         self.play("domain")
         self.type("swarmctl volume move shop_data m1")
@@ -50,7 +50,8 @@ class ExamplesTest(guide_pages_test.GuideTest):
         self.run_examples("stack deploy, stack history, stack ps, stack logs, stack watch, status")
         self.run_examples("web, events, service ls, service logs, service history")
         self.run_examples("exec, run, cp, port-forward, secret create, image load, image prune")
-        self.run_examples("secret update, stack env set")
+        Path("production.env").write_text("SMTP_PORT=587")
+        self.run_examples("secret update, stack env set, stack env import")
         self.run_examples("compose config, compose build, compose up, compose ps, compose logs, compose cp")
         self.run_examples("compose exec, compose run, compose restart, compose stop, compose start")
         self.run_examples("service create, service scale, service update")

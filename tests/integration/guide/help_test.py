@@ -23,7 +23,9 @@ class HelpTest(unittest.TestCase):
     def test_each_example_is_a_valid_line_of_its_command(self):
         for command in COMMANDS:
             for example in examples_of(command):
-                words = shlex.split(re.split(r" (?:--|[|<>]) ", example.split("swarmctl ")[1])[0])
+                # Compose's commands pass on everything after the service.
+                end = " (?:db|web) " if command in ("compose exec", "compose run") else " (?:--|[|<>]) "
+                words = shlex.split(re.split(end, example.split("swarmctl ")[1])[0])
                 self.assertEqual(swarmctl(*words, "--help").stdout, help_of(command), example)
 
     def test_the_first_screen_shows_where_to_begin(self):
