@@ -1,13 +1,14 @@
 // swarmctl compose config.
+#include <fcntl.h>
 #include <fmt/core.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <fstream>
 #include <map>
 #include <set>
 
+#include "base/fd.h"
 #include "base/json.h"
 #include "compose/naming.h"
 #include "compose/nodes.h"
@@ -181,8 +182,9 @@ Status PrintProject(Invocation& run, config::Node shown) {
   if (path.empty()) {
     run.out += text;
   } else if (!run.flags.Bool("dry-run")) {
-    std::ofstream file(path, std::ios::binary);
-    if (!(file << text).flush()) return SystemError("cannot write " + path);
+    // The text has the values of env files and of the variables that the cluster stores.
+    const base::Fd file(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    if (!file || !base::WriteAll(file.get(), text)) return SystemError("cannot write " + path);
   }
   return Status::Ok();
 }
@@ -260,7 +262,7 @@ Command ComposeConfigCommand() {
       {.name = "output",
        .shorthand = 'o',
        .default_text = "",
-       .help = "Write the project to this file",
+       .help = "Write the project to this file; a new file is private",
        .completes = Completes::kFiles},
       {"profiles", 0, K::kBool, "", "Print the names of the profiles"},
       {"quiet", 'q', K::kBool, "", "Only check the files"},

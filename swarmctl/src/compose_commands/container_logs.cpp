@@ -16,6 +16,7 @@
 #include "swarmkit/v1/logbroker.calls.h"
 #include "swarmkit/v1/watch.calls.h"
 #include "task_output/query.h"
+#include "wait/observer.h"
 
 namespace swarm::ctl {
 namespace {
@@ -58,6 +59,25 @@ bool RunsOrIsFollowed(const pb::Task& task) {
   if (task.desired_state() > pb::COMPLETE) return false;
   if (service.IsJob() && task.status().state() == pb::COMPLETE) return false;
   return service.restart().Follows(task.status().state(), task.status().has_container());
+}
+
+// A node that is down does not report that it has stopped a task. Once only such stops remain,
+// their tasks count as lost.
+void MarkLostTasks(Client& client, std::vector<pb::Task>* tasks) {
+  std::vector<pb::Task*> stopping;
+  for (pb::Task& task : *tasks) {
+    if (!RunsOrIsFollowed(task)) continue;
+    if (task.desired_state() <= pb::COMPLETE) return;
+    stopping.push_back(&task);
+  }
+  if (stopping.empty()) return;
+  const auto nodes = AllNodes(client);
+  if (!nodes.ok()) return;
+  for (pb::Task* task : stopping) {
+    const auto node = nodes->find(task->node_id());
+    if (node == nodes->end() || node->second->status().state() == pb::NodeStatus::DOWN)
+      task->mutable_status()->set_state(pb::ORPHANED);
+  }
 }
 
 // A service that was just created has no task yet.
@@ -121,6 +141,9 @@ Status ContainerLogs::Begin() {
     entry->add_filters()->set_service_id(service.id());
   }
   if (options_.follow) {
+    auto* nodes = watch.add_entries();
+    nodes->set_kind("node");
+    nodes->set_action(pb::WATCH_ACTION_UPDATE);
     auto changes = run_.client.Open(pb::Watch::kWatch, std::move(watch));
     if (changes.ok()) changes_.emplace(*std::move(changes));
   }
@@ -147,7 +170,8 @@ Status ContainerLogs::Begin() {
   sorts_ = !options_.follow || (!options_.attached && std::ranges::any_of(writers_, [](auto& one) {
     return one.second.is_shown && one.second.replica.is_old;
   }));
-  run_.EndWithReader();
+  // The exit code of `up` may stand for tests, so it must not be 0 just because a reader has gone.
+  if (!options_.attached) run_.EndWithReader();
   return Status::Ok();
 }
 
@@ -247,6 +271,7 @@ std::string ContainerLogs::Coloured(const std::string& name, const std::string& 
 
 Status ContainerLogs::LookAtTasks() {
   SWARM_ASSIGN_OR_RETURN(std::vector<pb::Task> tasks, TasksOfServices(run_.client, services_));
+  if (options_.follow) MarkLostTasks(run_.client, &tasks);
   const bool is_first_look = writers_.empty();
   looked_at_ = run_.environment.steady();
   if (is_first_look && !options_.attached) {
@@ -313,15 +338,24 @@ Result<std::vector<pb::Task>> ContainerLogs::ReportExits() {
       SWARM_RETURN_IF_ERROR(ReadRestOf(task));
       writer.is_complete = true;
       printer_.EndLines();
-      run_.out.AppendRaw(
-          Coloured(writer.name, fmt::format("{} exited with code {}", Escaped(writer.name),
-                                            task.status().container().exit_code())) +
-          "\n");
-      run_.Flush();
+      PrintExit(writer.name, task.status());
     }
     out.push_back(task);
   }
   return out;
+}
+
+void ContainerLogs::PrintExit(const std::string& name, const pb::TaskStatus& status) {
+  if (status.state() == pb::ORPHANED) {
+    run_.Warn(name + " may still run, because its node is down");
+  } else if (HasFailedToStart(status)) {
+    run_.Warn(fmt::format("{} could not start: {}", name, status.err()));
+  } else {
+    const std::string line =
+        fmt::format("{} exited with code {}", Escaped(name), status.container().exit_code());
+    run_.out.AppendRaw(Coloured(name, line) + "\n");
+  }
+  run_.Flush();
 }
 
 // A stream that follows does not tell when a task's last line has come, but a second request does.
@@ -338,7 +372,8 @@ Status ContainerLogs::ReadRestOf(const pb::Task& task) {
     since = std::max<std::optional<WallTime>>(since, position.mapped().time - kSkewOfStreams);
     printed.insert(std::move(position));
   }
-  if (!since && options_.tail != 0) since = run_.now;
+  // The lines that --tail has left out may have the same time as those that it has shown.
+  if (options_.tail != 0) since = std::max<std::optional<WallTime>>(since, run_.now);
   pb::LogSelector selector;
   selector.add_task_ids(task.id());
   SWARM_ASSIGN_OR_RETURN(Answers rest,

@@ -76,6 +76,7 @@ class ContainerLogs {
   void NoteWriters(const std::vector<pb::Task>& tasks);
   bool TasksMayHaveChanged();
   Result<std::vector<pb::Task>> ReportExits();
+  void PrintExit(const std::string& name, const pb::TaskStatus& status);
   Status ReadRestOf(const pb::Task& task);
 
   Invocation& run_;

@@ -74,6 +74,12 @@ std::string_view ComposeContainer::StateWord() const {
   return IsRestarting() ? "restarting" : model::WordOf(state());
 }
 
+bool HasFailedToStart(const pb::TaskStatus& status) {
+  if (status.container().exit_code() != 0) return false;
+  return status.state() == pb::REJECTED ||
+         (status.state() == pb::FAILED && !status.has_container());
+}
+
 std::vector<ComposeContainer> ContainersOf(const std::vector<pb::Service>& services,
                                            std::vector<pb::Task> tasks) {
   std::map<std::string_view, const pb::Service*> by_id;

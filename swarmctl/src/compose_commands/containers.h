@@ -36,6 +36,9 @@ struct ComposeContainer {
   bool IsUp() const { return state() == model::ContainerState::kRunning || IsRestarting(); }
 };
 
+// Whether the task has failed without a process, so that it has no exit code.
+bool HasFailedToStart(const pb::TaskStatus& status);
+
 // The result is sorted by name, and borrows from `services`. It lacks replicas without a task.
 std::vector<ComposeContainer> ContainersOf(const std::vector<pb::Service>& services,
                                            std::vector<pb::Task> tasks);

@@ -72,7 +72,7 @@ class PsRow {
         {"State", container_.StateWord()},
         {"Status", StatusText()},
         {"Health", Health() == "none" ? "" : Health()},
-        {"ExitCode", LastRun().status().container().exit_code()},
+        {"ExitCode", ExitCode()},
         {"Labels", PairText(LabelsOfContainer(task_), ",")},
         {"Engine", ""},
         {"Size", "0B"}};
@@ -84,6 +84,16 @@ class PsRow {
  private:
   const pb::Task& LastRun() const {
     return container_.IsRestarting() ? container_.tasks[1] : task_;
+  }
+
+  // Scripts take 0 for success, so a task that has no exit code gets the one that Docker would
+  // give.
+  int ExitCode() const {
+    constexpr int kNotStarted = 128;
+    constexpr int kLost = 255;
+    if (container_.state() == model::ContainerState::kDead) return kLost;
+    const pb::TaskStatus& last = LastRun().status();
+    return HasFailedToStart(last) ? kNotStarted : last.container().exit_code();
   }
 
   std::string Cut(const std::string& text, std::size_t width) const {
@@ -102,10 +112,10 @@ class PsRow {
   }
 
   std::string StatusText() const {
-    if (container_.IsRestarting()) {
-      const pb::TaskStatus& last = LastRun().status();
-      return fmt::format("Restarting ({}) {} ago", last.container().exit_code(),
-                         model::RoughDuration(AgeOf(last.timestamp())));
+    const pb::TaskStatus& last = LastRun().status();
+    if (container_.IsRestarting() || HasFailedToStart(last)) {
+      return fmt::format("{} ({}) {} ago", container_.IsRestarting() ? "Restarting" : "Exited",
+                         ExitCode(), model::RoughDuration(AgeOf(last.timestamp())));
     }
     const std::string node = container_.node_is_down ? run_.client.NodeName(task_.node_id()) : "";
     return model::ContainerStatusText(task_, container_.state(), Health(), node,

@@ -1,5 +1,8 @@
 // swarmctl compose config.
 #include <gmock/gmock.h>
+#include <unistd.h>
+
+#include <filesystem>
 
 #include "../fake_manager.h"
 #include "base/json.h"
@@ -67,6 +70,15 @@ TEST_F(ComposeConfigTest, ItsOutputIsAProjectThatPrintsTheSame) {
   EXPECT_THAT(printed, HasSubstr("    image: app:1\n"));
   files_["/shop/compose.yaml"] = printed;
   EXPECT_EQ(Config("").out, printed);
+}
+
+TEST_F(ComposeConfigTest, WritesAFileThatOnlyItsOwnerCanRead) {
+  namespace fs = std::filesystem;
+  const std::string path = testing::TempDir() + "compose-config-" + std::to_string(getpid());
+  ASSERT_EQ(Config("-o " + path).exit_code, 0);
+  EXPECT_EQ(fs::file_size(path), Config("").out.size());
+  EXPECT_EQ(fs::status(path).permissions(), fs::perms::owner_read | fs::perms::owner_write);
+  fs::remove(path);
 }
 
 TEST_F(ComposeConfigTest, ListsNames) {

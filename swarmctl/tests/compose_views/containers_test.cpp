@@ -134,6 +134,13 @@ TEST_F(ComposeViewsTest, PsShowsAnUnhealthyTaskAndTheLastExitOfAStoppedCrashLoop
   EXPECT_EQ(Compose("ps -q other").exit_code, 0);
 }
 
+TEST_F(ComposeViewsTest, PsShowsNoSuccessForATaskWithoutAnExitCode) {
+  AddTask("d", "db", 1, pb::REJECTED).mutable_status()->clear_container();
+  AddTask("w", "web", 1, pb::ORPHANED);
+  EXPECT_EQ(Compose("ps -a --format {{.ExitCode}}").out, "128\n255\n");
+  EXPECT_THAT(Compose("ps -a db").out, HasSubstr("Exited (128)"));
+}
+
 TEST_F(ComposeViewsTest, ImagesAndPortsAreThoseOfTheContainers) {
   AddTask("w", "web", 1, pb::RUNNING);
   EXPECT_THAT(Compose("images").out,
@@ -193,6 +200,21 @@ TEST_F(ComposeViewsTest, FollowedLogsAreCompleteBeforeTheExitIsTold) {
   const Outcome outcome = Compose("logs -f web");
   EXPECT_EQ(outcome.out, "web-1  | one\nweb-1  | two\nweb-1 exited with code 3\n");
   EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
+}
+
+TEST_F(ComposeViewsTest, FollowedLogsEndWhenANodeThatIsDownCannotReportAStop) {
+  pb::Task& task = AddTask("w", "web", 1, pb::RUNNING);
+  Answer("ListNodes", Make<pb::ListNodesResponse>(R"(nodes { id: "n" status { state: DOWN } })"));
+  const auto watch = std::make_shared<LiveStream>();
+  manager_->watches = {watch};
+  manager_->streams["SubscribeLogs"] = [&]() -> std::shared_ptr<ClientStream> {
+    task.set_desired_state(pb::SHUTDOWN);
+    watch->Tell(pb::WatchMessage());
+    return std::make_shared<LiveStream>();
+  };
+  const Outcome outcome = Compose("logs -f web");
+  EXPECT_EQ(outcome.out, "");
+  EXPECT_THAT(outcome.err, HasSubstr("web-1 may still run, because its node is down"));
 }
 
 TEST_F(ComposeViewsTest, TheVersionIsOneThatScriptsAccept) {
