@@ -12,6 +12,7 @@
 #include "output/meter.h"
 #include "rollout/start.h"
 #include "rollout/tracker.h"
+#include "stacks/remove.h"
 #include "wait/failure_cause.h"
 #include "wait/observer.h"
 #include "wait/pacer.h"
@@ -161,6 +162,9 @@ Result<TasksBefore> ReadTasksBefore(Client& client, const Plan& plan) {
 Status AwaitContainers(Invocation& run, const std::string& stack, const Plan& plan,
                        const TasksBefore& before, bool health) {
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack));
+  const SteadyTime began = run.environment.steady();
+  for (const pb::Service* orphan : plan.orphans)
+    SWARM_RETURN_IF_ERROR(AwaitTasksOfRemoved(run, *orphan, began));
   NameRemovedContainers(run, plan);
   Meter meter(run, "Waiting");
   ServiceWaits waits;
@@ -172,7 +176,6 @@ Status AwaitContainers(Invocation& run, const std::string& stack, const Plan& pl
       PrintProgress(run, "Container", ContainerName(step.spec, 1), "Created");
   }
   Pacer pacer(run, "stack");
-  const SteadyTime began = run.environment.steady();
   for (;;) {
     std::vector<std::string> ids;
     for (const auto& [id, wait] : waits) ids.push_back(id);

@@ -172,29 +172,6 @@ std::vector<LocalVolume> UnrecordedBinds(Client& client, const ServiceList& own,
   return out;
 }
 
-// Waits for the tasks of a removed service, but not for a node that does not stop them in time.
-Status AwaitTasks(Invocation& run, const pb::Service& service, SteadyTime removed_at) {
-  Pacer pacer(run);
-  pacer.Describe(NameOf(service),
-                 "it is removed and stopping; run the command again to remove the rest");
-  Observer observer(run.client, run.environment.steady, service.id(), true);
-  for (;;) {
-    SWARM_ASSIGN_OR_RETURN(const Observation* seen, observer.Look());
-    std::optional<Duration> limit;
-    for (const TaskPtr& task : seen->tasks) {
-      if (task->status.state >= pb::ASSIGNED && task->status.state <= pb::RUNNING &&
-          !seen->IsOnDownNode(*task))
-        limit = std::max(limit.value_or(Duration::zero()), model::StopTimeoutOf(*task->spec));
-    }
-    if (!limit) return Status::Ok();
-    if (run.environment.steady() - removed_at > *limit) {
-      run.Warn("service " + NameOf(service) + " has not stopped in time; the removal goes on");
-      return Status::Ok();
-    }
-    SWARM_RETURN_IF_ERROR(pacer.Rest(observer.listens() ? kListenInterval : kPollInterval, {}));
-  }
-}
-
 Status BeginRemoval(Invocation& run, const StackParts& parts, const pb::Service& service) {
   if (!parts.on_service) return RemoveService(run, service);
   if (const Status status = ApplyStopTimeout(run, service); status.code() != Code::kNotFound)
@@ -205,7 +182,8 @@ Status BeginRemoval(Invocation& run, const StackParts& parts, const pb::Service&
 
 Status EndRemoval(Invocation& run, const StackParts& parts, const pb::Service& service,
                   SteadyTime removed_at) {
-  if (!run.flags.Bool("dry-run")) SWARM_RETURN_IF_ERROR(AwaitTasks(run, service, removed_at));
+  if (!run.flags.Bool("dry-run"))
+    SWARM_RETURN_IF_ERROR(AwaitTasksOfRemoved(run, service, removed_at));
   if (!parts.on_service) return Status::Ok();
   for (const char* word : {"Stopped", "Removing", "Removed"}) parts.on_service(service, word);
   return Status::Ok();
@@ -427,6 +405,28 @@ void NameDataOfRemovedStack(Invocation& run, const StackParts& parts, std::vecto
 }
 
 }  // namespace
+
+Status AwaitTasksOfRemoved(Invocation& run, const pb::Service& service, SteadyTime removed_at) {
+  Pacer pacer(run);
+  pacer.Describe(NameOf(service),
+                 "it is removed and stopping; run the command again to remove the rest");
+  Observer observer(run.client, run.environment.steady, service.id(), true);
+  for (;;) {
+    SWARM_ASSIGN_OR_RETURN(const Observation* seen, observer.Look());
+    std::optional<Duration> limit;
+    for (const TaskPtr& task : seen->tasks) {
+      if (task->status.state >= pb::ASSIGNED && task->status.state <= pb::RUNNING &&
+          !seen->IsOnDownNode(*task))
+        limit = std::max(limit.value_or(Duration::zero()), model::StopTimeoutOf(*task->spec));
+    }
+    if (!limit) return Status::Ok();
+    if (run.environment.steady() - removed_at > *limit) {
+      run.Warn("service " + NameOf(service) + " has not stopped in time; the removal goes on");
+      return Status::Ok();
+    }
+    SWARM_RETURN_IF_ERROR(pacer.Rest(observer.listens() ? kListenInterval : kPollInterval, {}));
+  }
+}
 
 Status RemoveService(Invocation& run, const pb::Service& service) {
   SWARM_RETURN_IF_ERROR(SendRemoveService(run.client, service));

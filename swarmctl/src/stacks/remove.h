@@ -51,4 +51,7 @@ struct StackParts {
 // error. The flags of lifecycle/stop_and_start.h apply. The result says whether anything was found.
 Result<bool> RemoveStackParts(Invocation& run, const StackParts& parts);
 
+// Waits for the tasks of a removed service, but not for a node that does not stop them in time.
+Status AwaitTasksOfRemoved(Invocation& run, const pb::Service& service, SteadyTime removed_at);
+
 }  // namespace swarm::ctl
