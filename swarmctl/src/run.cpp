@@ -11,6 +11,7 @@
 #include "cli/errors.h"
 #include "cli/help.h"
 #include "cli/registration.h"
+#include "compose_commands/group.h"
 #include "contexts/contexts.h"
 #include "described/commands.h"
 #include "manager/adapter.h"
@@ -308,6 +309,7 @@ class Session {
     timed = &client;
     Status status = ExpandServiceFlags(client, environment, &flags);
     Invocation run(client, environment, std::move(flags), arguments_);
+    if (status.ok() && path_[1]->name == kComposePlace.group) status = CheckComposeFlags(run.flags);
     if (status.ok()) status = path_.back()->run(run);
     for (const Status& complaint : run.complaints) {
       if (status.ok() && &complaint == &run.complaints.back()) {

@@ -62,6 +62,15 @@ bool HasPassedItsUpdate(const pb::Service& service) {
          service.update_status().state() == pb::UpdateStatus::COMPLETED;
 }
 
+// Returns whether all tasks of an update run and none has failed, so that it is only being
+// monitored.
+bool IsOnlyMonitored(const task_counts::Verdict& verdict) {
+  const task_counts::Counts& counts = verdict.counts;
+  return verdict.state == State::kUpdating && !verdict.task && counts.wanted > 0 &&
+         counts.running >= counts.wanted && counts.outdated == 0 && counts.waiting == 0 &&
+         verdict.service->update_status().state() == pb::UpdateStatus::UPDATING;
+}
+
 // Makes the release's entry for a service. The image digest is copied from `earlier` if the task
 // specification is unchanged.
 api::ReleasedService Released(const pb::Service& service, const Release& earlier) {
@@ -185,6 +194,7 @@ void Recorder::Record(const std::string& name, const ServicePtr& service, WallTi
   unsaved_ = true;
   written_at_ = now;
   unproven_.insert(name);
+  all_tasks_run_ = false;
   health_ = Health::kUnderWay;
 }
 
@@ -214,10 +224,13 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
   }
   if (newest_.number() != 0) {
     AbandonPendingWrites();
-    // `service update --wait` may return before kSettle has passed. If the next release follows at
-    // once and fails, its rollback must not undo that update too.
+    // `service update --wait` and `compose up -d` may return before kSettle has passed. If the next
+    // release follows at once and fails, its rollback must not undo their change too.
+    const bool is_announced =
+        newest_.origin() == Release::DEPLOY || newest_.origin() == Release::ROLLBACK;
     const bool has_succeeded =
-        newest_.origin() == Release::UPDATE && !has_rollout_ && unproven_.empty();
+        !has_rollout_ &&
+        (is_announced ? all_tasks_run_ : newest_.origin() == Release::UPDATE && unproven_.empty());
     if (newest_.state() == Release::DEPLOYING)
       SetState(has_succeeded ? Release::CONVERGED : Release::SUPERSEDED, "");
     if (unsaved_) superseded_.push_back(std::move(newest_));
@@ -226,6 +239,7 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
   has_rollout_ = false;
   unsaved_ = true;
   written_at_.reset();
+  all_tasks_run_ = false;
   health_ = Health::kUnderWay;
 }
 
@@ -356,6 +370,7 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
   Health out = Health::kHealthy;
   failing_.clear();
   unproven_.clear();
+  all_tasks_run_ = !awaits_writes();
   for (const auto& [name, service] : services_) {
     api::ReleasedService& recorded = (*newest_.mutable_services())[name];
     const auto found = verdicts.find(service->id());
@@ -390,6 +405,8 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
     if (fails || (is_under_way && !HasPassedItsUpdate(*service)) ||
         (recorded.changed() && !IsJudgedByItsUpdate(*service)))
       unproven_.insert(name);
+    if (fails || (is_under_way && !(judged && IsOnlyMonitored(found->second))))
+      all_tasks_run_ = false;
     if (fails) {
       if (out != Health::kFailing)
         failure_reason_ = "service " + name + ": " + found->second.reason;

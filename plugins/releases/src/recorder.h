@@ -87,6 +87,8 @@ class Recorder {
   // The names of the services that are not known to work: they fail, are being updated, or have new
   // tasks that no rolling update has judged.
   std::set<std::string> unproven_;
+  // Whether all tasks of the newest release ran at the last call of Assess, however briefly.
+  bool all_tasks_run_ = false;
   WallTime health_since_;
   std::string failure_reason_;  // the reason, if `health_` is kFailing
 };

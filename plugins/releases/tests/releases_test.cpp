@@ -153,6 +153,26 @@ TEST_F(RecorderTest, AnUpdateUnderWayAndAServiceThatHasJustStartedAreSuperseded)
   EXPECT_THAT(After(0s), ElementsAre("UPDATE SUPERSEDED", "UPDATE SUPERSEDED", "DEPLOY DEPLOYING"));
 }
 
+TEST_F(RecorderTest, ADeploymentWhoseTasksAllRunConvergesWhenTheNextReleaseBegins) {
+  Begin({"a"});
+  Write("a", "1");
+  After(0s);
+  Begin({"a"});
+  Write("a", "2", State::kUpdating);
+  pb::Service monitored = *services_["a"];
+  monitored.mutable_update_status()->set_state(pb::UpdateStatus::UPDATING);
+  Store("a", monitored, "");
+  Become("a", State::kUpdating);
+  verdicts_["a"].counts = {.running = 1, .wanted = 1};
+  After(0s);
+  Begin({"a"});
+  Write("a", "3", State::kStarting);
+  After(0s);
+  Begin({"a"});
+  EXPECT_THAT(After(0s), ElementsAre("DEPLOY CONVERGED", "DEPLOY CONVERGED", "DEPLOY SUPERSEDED",
+                                     "DEPLOY DEPLOYING"));
+}
+
 TEST_F(RecorderTest, AKilledClientLeavesAnInterruptedRelease) {
   Begin({"a", "b"});
   Write("a", "1", State::kStarting);

@@ -21,7 +21,6 @@
 namespace swarm::ctl {
 namespace {
 
-constexpr std::chrono::milliseconds kLongestStep(20);
 // For managers without Watch.
 constexpr std::chrono::milliseconds kTaskPollInterval(500);
 // A task's two streams are timed separately, so their lines may be slightly out of order.
@@ -102,15 +101,19 @@ ContainerLogs::ContainerLogs(Invocation& run, std::vector<pb::Service> services,
                      .keeps_streams_apart = options_.attached,
                      .ends_all_lines = true}),
       ended_(services_.empty()) {
+  for (const std::string& name : options_.neighbours) {
+    width_ = std::max(width_, name.size());
+    colours_.try_emplace(name, colours_.size());
+  }
   if (options_.tail < -1)
     order_.KeepOnlyLastOfReplica(static_cast<std::size_t>(-(options_.tail + 1)));
 }
 
-Result<std::vector<pb::Task>> ContainerLogs::Step() {
+Result<std::vector<pb::Task>> ContainerLogs::Step(Duration patience) {
   if (ended_) return std::vector<pb::Task>();
   if (!lines_) SWARM_RETURN_IF_ERROR(Begin());
   if (ended_) return std::vector<pb::Task>();
-  if (!options_.follow || lines_->Wait(kLongestStep)) {
+  if (!options_.follow || lines_->Wait(patience)) {
     SWARM_ASSIGN_OR_RETURN(const bool more, Read(*lines_));
     ended_ = !more;
     read_at_ = run_.environment.steady();

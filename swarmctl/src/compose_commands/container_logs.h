@@ -6,6 +6,7 @@
 //   }
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -23,6 +24,8 @@ namespace swarm::ctl {
 // Threading: one thread, which Step blocks.
 class ContainerLogs {
  public:
+  static constexpr Duration kLongestStep = std::chrono::milliseconds(20);
+
   struct Options {
     bool follow = false;
     // For `up`: a task's standard error stays standard error, and the tasks that have exited after
@@ -37,6 +40,9 @@ class ContainerLogs {
     std::optional<WallTime> until = {};
     // The IDs of services whose exits are reported, but whose lines are not shown.
     std::set<std::string> silent = {};
+    // The names of the containers that share the output with these. All prefixes then have one
+    // width, and each name has its own colour.
+    std::vector<std::string> neighbours = {};
   };
 
   ContainerLogs(Invocation& run, std::vector<pb::Service> services, Options options);
@@ -44,7 +50,7 @@ class ContainerLogs {
   // Prints the lines that have arrived. If there are none, it waits for them, but so briefly that
   // the caller can react to an interrupt. Returns the tasks that have exited since the last step,
   // after it has printed all their lines and "web-1 exited with code 0".
-  Result<std::vector<pb::Task>> Step();
+  Result<std::vector<pb::Task>> Step(Duration patience = kLongestStep);
   // Whether everything is shown. With `follow`, that is when no task runs or is about to run.
   bool ended() const { return ended_; }
 

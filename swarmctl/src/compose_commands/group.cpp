@@ -31,8 +31,8 @@ std::vector<FlagSpec> ProjectFlags() {
           {"dry-run", 0, FlagKind::kBool, "", "Show what the command would change"},
           {.name = "progress",
            .default_text = "",
-           .help = "How progress is shown: auto, tty, plain, json or quiet",
-           .choices = {"auto", "tty", "plain", "json", "quiet"}},
+           .help = "How progress is shown: auto, tty, plain or quiet",
+           .choices = {"auto", "tty", "plain", "quiet"}},
           {.name = "ansi",
            .default_text = "",
            .help = "When to use colours: never, always or auto",
@@ -54,6 +54,13 @@ Command ComposeGroup() {
 const RegisteredCommand kComposeGroup(ComposeGroup);
 
 }  // namespace
+
+Status CheckComposeFlags(const Flags& flags) {
+  if (!flags.Given("progress") || flags.String("progress") != "json") return Status::Ok();
+  return {Code::kInvalidArgument,
+          "--progress json is not supported, because notes and errors are plain text; read the "
+          "outcome with `swarmctl compose ps --format json`"};
+}
 
 Status RunAs(Invocation& run, const std::vector<std::string>& command,
              std::vector<std::string> words) {

@@ -12,6 +12,9 @@ namespace swarm::ctl {
 
 inline constexpr CommandPlace kComposePlace = {.group = "compose"};
 
+// Refuses the values of the group's flags that no verb supports.
+Status CheckComposeFlags(const Flags& flags);
+
 // Runs another command of swarmctl, such as {"stack", "deploy"}, with the flags and arguments in
 // `words`. That command inherits the connection and the project's flags, and prints through `run`.
 Status RunAs(Invocation& run, const std::vector<std::string>& command,

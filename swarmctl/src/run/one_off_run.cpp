@@ -2,13 +2,13 @@
 
 #include <signal.h>
 
-#include <atomic>
 #include <chrono>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/foreign_texts.h"
+#include "cli/interrupt_count.h"
 #include "jobs/one_off.h"
 #include "manager/resolve.h"
 #include "output/meter.h"
@@ -25,27 +25,6 @@ namespace {
 constexpr Duration kTimeToGetNode = std::chrono::seconds(30);
 constexpr Duration kTimeToReportFailure = std::chrono::seconds(3);
 constexpr Duration kUsualTimeToStart = std::chrono::milliseconds(500);
-
-// Counts each Ctrl-C while it exists, so that none ends the program before the job is removed.
-class InterruptCount {
- public:
-  InterruptCount() {
-    struct sigaction action{};
-    action.sa_handler = [](int) { ++count; };
-    action.sa_flags = SA_RESTART;
-    sigaction(SIGINT, &action, &replaced_);
-  }
-  ~InterruptCount() { sigaction(SIGINT, &replaced_, nullptr); }
-  InterruptCount(const InterruptCount&) = delete;
-  InterruptCount& operator=(const InterruptCount&) = delete;
-
-  int Value() const { return count - before_; }
-
- private:
-  static inline std::atomic<int> count = 0;
-  const int before_ = count;
-  struct sigaction replaced_{};
-};
 
 class OneOffRun {
  public:

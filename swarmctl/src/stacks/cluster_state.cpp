@@ -99,9 +99,9 @@ bool HasUnencryptedIngress(Client& client, const convert::Stack& stack, const Cl
 
 }  // namespace
 
-// Managers never reveal a secret's
-// content, but they refuse an update that changes it. So this function submits an update with
-// `data`, and with an impossible version, which keeps the update from being stored.
+// Managers never reveal a secret's content, but they refuse an update that changes it. So this
+// function submits an update with `data`, and with an impossible version, which keeps the update
+// from being stored.
 Result<bool> SecretHasContent(Client& client, const pb::Secret& stored, const std::string& data) {
   validation::Request request;
   pb::UpdateSecretRequest& update = *request.add_writes()->mutable_update_secret();

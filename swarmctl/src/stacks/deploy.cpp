@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "base/foreign_texts.h"
 #include "builder/stack_images.h"
 #include "image/calls.h"
 #include "kit/caller.h"
@@ -42,7 +43,6 @@
 #include "stacks/takeover.h"
 #include "stacks/validate.h"
 #include "storage/local_volumes.h"
-#include "swarm/store_errors.h"
 #include "swarmd/v1/grants.calls.h"
 #include "swarmd/v1/lifecycle.calls.h"
 #include "swarmkit/v1/control.calls.h"
@@ -54,9 +54,8 @@ namespace {
 
 constexpr int kMostNameConflicts = 3;
 
-// These are SwarmKit's texts, which a Docker Engine also sends. The one for networks has no code.
-bool SaysNameIsTaken(const std::string& error) {
-  return error.contains(store_errors::kNameConflict) || error.ends_with(" already exists");
+bool IsNameConflict(const std::string& error) {
+  return foreign::Says(error, foreign::Phrase::kNameTaken);
 }
 
 Result<bool> WantsToWait(Invocation& run) {
@@ -356,7 +355,7 @@ class Deployment {
     for (int attempt = 1;; ++attempt) {
       SWARM_RETURN_IF_ERROR(KeepPayloadsOfReleases(run_.client, &plan_));
       Status written = WriteObjects(run_, &plan_);
-      if (!SaysNameIsTaken(written.message()) || attempt == kMostNameConflicts) return written;
+      if (!IsNameConflict(written.message()) || attempt == kMostNameConflicts) return written;
       SWARM_RETURN_IF_ERROR(PlanAgain());
     }
   }
@@ -367,7 +366,7 @@ class Deployment {
     const bool is_sound = plan_.errors.empty();
     for (int attempt = 1;; ++attempt) {
       Status checked = CheckPlan(run_, stack_.name, &plan_, builds);
-      if (!is_sound || std::ranges::none_of(plan_.errors, SaysNameIsTaken) ||
+      if (!is_sound || std::ranges::none_of(plan_.errors, IsNameConflict) ||
           attempt == kMostNameConflicts)
         return checked;
       run_.complaints = complaints;

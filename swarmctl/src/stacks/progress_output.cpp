@@ -14,7 +14,7 @@ ProgressOutput::ProgressOutput(Invocation& outer, Flags flags)
   environment_.show = [this](std::string_view out, std::string_view err) { Show(out, err); };
   const std::string mode = run_.flags.String("progress");
   // Lines are drawn again in place only if a terminal is known.
-  if (mode == "plain" || mode == "quiet" || mode == "json" || run_.flags.String("ansi") == "never")
+  if (mode == "plain" || mode == "quiet" || run_.flags.String("ansi") == "never")
     environment_.columns = [] { return 0; };
 }
 

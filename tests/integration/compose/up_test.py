@@ -79,6 +79,7 @@ class UpTest(Rig):
         self.try_orphans()
         self.try_failures()
         self.try_attached()
+        self.try_interrupted_migration()
 
     def project(self, version):
         return {"db": service(environment={"V": version}),
@@ -168,6 +169,20 @@ class UpTest(Rig):
             self.assertIn("db-1 exited with code", attached.stdout.read())
         self.assertEqual(attached.returncode, 130)
         self.assertEqual(self.running(), {})
+
+    def try_interrupted_migration(self):
+        self.compose("--progress json up -d", code=1)
+        self.write(migrate=service("trap 'echo deaf' TERM; echo busy; while :; do sleep 999 & wait; done",
+                                   stop_grace_period="1h"),
+                   app=service(depends_on={"migrate": {"condition": "service_completed_successfully"}}))
+        with subprocess.Popen(self.words("compose", "up"), stdout=subprocess.PIPE, text=True) as attached:
+            for word in "| busy", "| deaf":
+                self.assertTrue(any(word in line for line in iter(attached.stdout.readline, "")))
+                attached.send_signal(signal.SIGINT)
+            attached.communicate()
+        self.assertEqual(attached.returncode, 130)
+        self.assertEqual(self.running(), {})
+        self.assertNotIn("app", self.services())
 
 
 class ImagesTest(Rig):

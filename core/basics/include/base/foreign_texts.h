@@ -36,6 +36,7 @@ enum class Phrase : std::uint8_t {
   kPullBegins,
   kLayerComplete,
   kCannotEncrypt,  // a leader refuses the session of this node
+  kNameTaken,      // the refusal of a network has no code for this
 };
 
 bool Says(std::string_view text, Phrase phrase);

@@ -129,6 +129,9 @@ Result<bool> Rollout::Assess(const Observation& seen, const Wait& wait) {
 
 Result<bool> Rollout::AssessAsCompose(const Observation& seen, const Wait& wait, WallTime date) {
   Node& node = nodes_[wait.step];
+  // A stopped service counts as settled, but a stopped migration has not completed.
+  if (model::Of(seen.service).IsStopped() && !model::Of(plan_.steps(wait.step).spec()).IsStopped())
+    return NotConverged(NameOf(seen.service), "it was stopped meanwhile");
   const Start start = StartOf(seen, wait.since, date);
   const bool is_settled = wait.tracker.stage() == Stage::kSettled;
   if (start.is_done || is_settled) Unblock(&node.starting);
