@@ -59,7 +59,8 @@ void Overlay::Reconcile() {
   std::set<std::string> running;
   std::vector<std::string> held;
   for (auto& [id, task] : tasks_) {
-    if (!task.IsInGap() && IsGone(task.saved.network_namespace())) continue;
+    // A task's namespace may be gone before its executor reports the exit.
+    if (IsGone(task.saved.network_namespace()) && !BeginGap(id)) continue;
     running.insert(id);
     if (task.unsaved) (void)Save(task);
     if (HasIngressAddress(task)) held.push_back(task.plan.ingress->address);

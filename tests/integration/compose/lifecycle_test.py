@@ -146,6 +146,10 @@ class StopFirstTest(Rig):
 class FirstStepsTest(Rig):
     """The `pre_start` steps of a first deployment prepare the anonymous volumes of their service."""
 
+    @staticmethod
+    def staged():
+        return [path for home in ("n?/*", "engine?") for path in Path().glob(home + "/volumes/shop_pre-*")]
+
     def test(self):
         def project(version):
             one = {"command": ["sh", "-c", "echo one >> /data/log"]}
@@ -157,15 +161,15 @@ class FirstStepsTest(Rig):
         self.deploy(project("1"))
         for key, expected in ("own", "one\ntwo\n7\n"), ("other", "two\none\n7\n"):
             self.assertEqual(self.inside(key, "cat /data/log; stat -c %u /cache"), expected)
-        until(lambda: "pre-start" not in self.ctl("volume", "ls"))
+        until(lambda: not self.staged())
         self.deploy(project("2"))
         self.assertEqual(self.inside("own", "cat /data/log").split(), ["one", "two"] * 2)
         # What the steps of a failed first deployment have written ends with the stack.
         failing = [{"command": ["sh", "-c", "touch /data/half; exit 1"]}]
         self.deploy({"late": service("true", image="notes:1", restart="always", pre_start=failing)}, code=255)
-        until(lambda: "pre-start" in self.ctl("volume", "ls"))
+        self.assertTrue(self.staged())
         self.ctl("stack", "rm", "shop")
-        until(lambda: "pre-start" not in self.ctl("volume", "ls"))
+        until(lambda: not self.staged())
 
 
 class FailureTest(Rig):
