@@ -212,7 +212,9 @@ class Swarmd(Swarm):
         if self.executor == "docker":
             engine = start_engine(host, f"SWARM_BUILD_DIR={self.build}")
             load_image(host, engine)
-            executor = {"use": "docker", "engine": f"unix://{engine.api}", "pull": "never"}
+            # The engine has a /run of its own.
+            executor = {"use": "docker", "engine": f"unix://{engine.api}", "pull": "never",
+                        "payload_dir": str(host.folder / "engine/payloads")}
         (host.folder / "swarmd.yaml").write_text(json.dumps({
             "version": 3,
             "node": {"hostname": host.name, "state_dir": str(host.folder / "state")},
