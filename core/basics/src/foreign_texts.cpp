@@ -100,6 +100,7 @@ constexpr PhraseText kPhrases[] = {
     {Phrase::kPullBegins, kStart, "Pulling from"},
     {Phrase::kLayerComplete, kWhole, "Pull complete"},
     {Phrase::kLayerComplete, kWhole, "Already exists"},
+    {Phrase::kCannotDetach, kAnywhere, "(detach)"},
     {Phrase::kNameTaken, kAnywhere, store_errors::kNameConflict},
     {Phrase::kNameTaken, kEnd, " already exists"},
     {Phrase::kCannotEncrypt, kAnywhere, " cannot encrypt its overlay traffic: "}};

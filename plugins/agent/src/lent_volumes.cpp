@@ -57,8 +57,8 @@ LentVolumes::LentVolumes(Parts parts, const pb::Task& task)
   *borrower_.mutable_service_annotations() = task.service_annotations();
   *borrower_.mutable_spec()->mutable_container()->mutable_labels() =
       task.spec().container().labels();
-  *borrower_.mutable_spec()->mutable_container()->mutable_mounts() =
-      task.spec().container().mounts();
+  for (const model::Mount& mount : model::Of(task).Mounts())
+    *borrower_.mutable_spec()->mutable_container()->add_mounts() = mount.spec();
   borrower_.set_service_id(task.service_id());
   borrower_.set_slot(task.slot());
   conditions::Set(conditions::SlotVolumes::kYes, &borrower_);

@@ -199,7 +199,7 @@ Result<bool> ContainerLogs::Read(Answers& answers, Positions* skipped) {
     PrintHeldLines();
     printer_.EndLines();
     if (warning.empty()) return next.status().WithContext("cannot read the logs");
-    run_.Warn(warning.starts_with("warning: ") ? warning.substr(warning.find(' ') + 1) : warning);
+    run_.Warn(warning);
     return false;
   }
   if (!*next) return false;

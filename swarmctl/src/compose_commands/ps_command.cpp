@@ -138,8 +138,8 @@ class PsRow {
   void AddMountsAndNetworks(nlohmann::json* out) const {
     std::vector<std::string> mounts;
     std::size_t volumes = 0;
-    for (const pb::Mount& mount : task_.spec().container().mounts()) {
-      if (mount.type() == pb::Mount::VOLUME) ++volumes;
+    for (const model::Mount& mount : model::Of(task_).Mounts()) {
+      if (mount.spec().type() == pb::Mount::VOLUME) ++volumes;
       if (!mount.source().empty()) mounts.push_back(Cut(mount.source(), kShownOfMount));
     }
     std::vector<std::string> networks;

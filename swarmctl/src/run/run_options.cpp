@@ -1,6 +1,7 @@
 #include "run/run_options.h"
 
 #include <absl/strings/str_replace.h>
+#include <re2/re2.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -52,10 +53,10 @@ Result<pb::ServiceSpec> ReadAdditions(const Flags& flags) {
   };
   const auto refused = [](const Status& why) {
     // The place in the made-up file means nothing to the user.
-    std::string_view text = why.message();
-    if (text.starts_with("flags:")) text.remove_prefix(text.find(' ') + 1);
-    return Bad("invalid flag: " +
-               Escaped(absl::StrReplaceAll(std::string(text), {{"services.run.", ""}})));
+    static const RE2 kPlace(R"(^flags:\S* |services\.run\.)");
+    std::string text = why.message();
+    RE2::GlobalReplace(&text, kPlace, "");
+    return Bad("invalid flag: " + Escaped(text));
   };
   auto project = compose::ReadProject(sources);
   if (!project.ok()) return refused(project.status());
@@ -245,14 +246,15 @@ void AddRunMounts(const RunOptions& options,
                   pb::ServiceSpec* service) {
   pb::ContainerSpec& container = *service->mutable_task()->mutable_container();
   auto& mounts = *container.mutable_mounts();
-  for (pb::Mount mount : options.additions.task().container().mounts()) {
-    const std::string target = model::Mount(mount).target();
+  for (const model::Mount& added : model::Of(options.additions).Mounts()) {
+    pb::Mount mount = added.spec();
+    const std::string target = added.target();
     const auto is_replaced = [&target](const pb::Mount& own) {
       return model::Mount(own).target() == target;
     };
     mounts.erase(std::remove_if(mounts.begin(), mounts.end(), is_replaced), mounts.end());
     // Otherwise the node would deliver the project's files to the new mount.
-    container.mutable_labels()->erase(std::string(option::kCopy.key) + target);
+    option::kCopy.Erase(container.mutable_labels(), target);
     if (const auto own = volumes.find(mount.source()); own != volumes.end()) {
       mount.set_source(own->second.name);
       mount.mutable_volume_options()->MergeFrom(own->second.options);

@@ -39,7 +39,7 @@ Result<Flags> WithFlagValue(Flags flags, const std::string& name, const std::str
 // the run, so they are neither packed nor checked.
 void DropUnrelatedBinds(const std::string& key, convert::Stack* stack) {
   const auto source_of = [](const convert::StackService& service, const convert::Bind& bind) {
-    return model::Mount(service.spec.task().container().mounts(bind.mount)).source();
+    return model::Of(service.spec).Mounts().at(static_cast<std::size_t>(bind.mount)).source();
   };
   const convert::StackService& own = ServiceOfKey(*stack, key);
   for (auto& [other_key, other] : stack->services) {

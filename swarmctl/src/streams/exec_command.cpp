@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "base/foreign_texts.h"
 #include "cli/errors.h"
 #include "cli/registration.h"
 #include "jobs/one_off.h"
@@ -77,7 +78,8 @@ Status ExecDetached(Invocation& run, const pb::Task& task, StreamRequest::Exec e
     is_unknown = is_unknown || response.exit_code() != 0;
     return Status::Ok();
   });
-  if (!is_unknown && !status.message().contains(jobs::kDetachProgram)) return status;
+  if (!is_unknown && !foreign::Says(status.message(), foreign::Phrase::kCannotDetach))
+    return status;
   return {Code::kUnimplemented,
           "the node of task " + task.id() + " is too old for --detach: upgrade swarmd there"};
 }

@@ -36,6 +36,7 @@ enum class Phrase : std::uint8_t {
   kPullBegins,
   kLayerComplete,
   kCannotEncrypt,  // a leader refuses the session of this node
+  kCannotDetach,   // a node of 0.5.0 takes jobs::kDetachProgram for a program
   kNameTaken,      // the refusal of a network has no code for this
 };
 
