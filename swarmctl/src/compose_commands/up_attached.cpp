@@ -50,6 +50,7 @@ class AttachedUp {
     if (up.code() == Code::kCancelled) {
       SWARM_RETURN_IF_ERROR(StopAfterInterrupt());
     } else if (up.ok()) {
+      SWARM_RETURN_IF_ERROR(FindReplacedTasks());
       SWARM_RETURN_IF_ERROR(Attach(/*to_all=*/true));
     } else {
       // The last lines of a failed migration tell why it has failed.
@@ -113,6 +114,15 @@ class AttachedUp {
     run_.complaints.append_range(std::move(up.complaints));
     run_.show_usage = up.show_usage;
     return status;
+  }
+
+  Status FindReplacedTasks() {
+    SWARM_ASSIGN_OR_RETURN(const auto tasks, TasksOfStack(run_.client, files_.stack.name));
+    replaced_tasks_ = earlier_tasks_;
+    for (const pb::Task& task : tasks) {
+      if (task.desired_state() <= pb::COMPLETE) replaced_tasks_.erase(task.id());
+    }
+    return Status::Ok();
   }
 
   std::vector<std::string> AttachedNames() const {
@@ -194,6 +204,8 @@ class AttachedUp {
   }
 
   Status OnExit(const pb::Task& task) {
+    // The exit of a predecessor says nothing about the containers that the command has started.
+    if (replaced_tasks_.contains(task.id())) return Status::Ok();
     int code = task.status().container().exit_code();
     if (code == 0 && task.status().state() > pb::SHUTDOWN) code = 1;
     if (!code_of_service_ && model::KeyInCompose(model::Of(task)) == code_from_)
@@ -245,13 +257,14 @@ class AttachedUp {
   const ProjectStack& files_;
   const UpOptions& options_;
   const std::string code_from_;
-  Keys covered_;                         // the services that the command starts
-  Keys attached_;                        // their output is shown
-  Keys watched_;                         // the command ends with them
-  std::set<std::string> earlier_tasks_;  // IDs
-  std::set<std::string> followed_;       // the IDs of services
-  std::list<ContainerLogs> logs_;        // one for each call of Attach, until it has ended
-  std::vector<pb::Task> exited_;         // not yet passed to OnExit
+  Keys covered_;                          // the services that the command starts
+  Keys attached_;                         // their output is shown
+  Keys watched_;                          // the command ends with them
+  std::set<std::string> earlier_tasks_;   // IDs
+  std::set<std::string> replaced_tasks_;  // IDs
+  std::set<std::string> followed_;        // the IDs of services
+  std::list<ContainerLogs> logs_;         // one for each call of Attach, until it has ended
+  std::vector<pb::Task> exited_;          // not yet passed to OnExit
   SteadyTime searched_at_;
   bool has_attached_ = false;
   std::optional<int> code_of_service_;

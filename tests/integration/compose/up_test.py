@@ -156,6 +156,9 @@ class UpTest(Rig):
         self.compose("down -t 0")
 
     def try_attached(self):
+        # The exits of these predecessors must neither abort the next command nor give it its code.
+        self.write(db=service(), test=service())
+        self.up()
         self.write(db=service("echo ready; " + SERVE), test=service("echo red; exit 7", depends_on=["db"]),
                    mute=service("echo hidden; " + SERVE, attach=False))
         out, _ = self.compose("up --exit-code-from test", code=7)
