@@ -166,7 +166,8 @@ class FirstStepsTest(Rig):
         self.assertEqual(self.inside("own", "cat /data/log").split(), ["one", "two"] * 2)
         # What the steps of a failed first deployment have written ends with the stack.
         failing = [{"command": ["sh", "-c", "touch /data/half; exit 1"]}]
-        self.deploy({"late": service("true", image="notes:1", restart="always", pre_start=failing)}, code=255)
+        late = service("true", image="notes:1", restart="always", pre_start=failing)
+        self.assertIn("failed with exit code 1", self.deploy({**project("2"), "late": late}, code=255))
         self.assertTrue(self.staged())
         self.ctl("stack", "rm", "shop")
         until(lambda: not self.staged())
