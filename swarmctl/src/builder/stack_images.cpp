@@ -187,6 +187,8 @@ class StackImages::Impl {
     std::map<std::string, const pb::Service*> by_name;
     for (const pb::Service& service : stored.services()) {
       by_name[service.spec().annotations().name()] = &service;
+      if (stack->left_out.contains(service.spec().annotations().name()))
+        left_out_.push_back(service.spec());
     }
     const auto lists = {&stack->image_lenders, &stack->services};
     services_.reserve(stack->image_lenders.size() + stack->services.size());
@@ -565,14 +567,20 @@ class StackImages::Impl {
         return other.name == service.name &&
                (other.pull.kind != PullPolicy::kUnset || HasData(other));
       });
-      if (holder == services_.end()) continue;
+      const auto outsider = std::ranges::find_if(left_out_, [&service](const auto& other) {
+        return rollout::HaveSameTag(other, *service.spec);
+      });
+      if (holder == services_.end() && outsider == left_out_.end()) continue;
       const Result<RegistryImage>& answer = answers_.at(*service.query);
       service.query.reset();
       if (!answer.ok() || answer->digest == service.digest_in_name() ||
           tags_.Runs(*service.stored, answer->digest) || !warned.insert(service.name).second)
         continue;
-      run_.Warn(service.name + " has a new image, but its services keep theirs, because " +
-                holder->subject() + (HasData(*holder) ? " has data" : " has a pull_policy") +
+      const std::string why =
+          holder == services_.end()
+              ? "service " + outsider->annotations().name() + " is not part of this deployment"
+              : holder->subject() + (HasData(*holder) ? " has data" : " has a pull_policy");
+      run_.Warn(service.name + " has a new image, but its services keep theirs, because " + why +
                 "; to update them all, deploy with --pull always");
     }
   }
@@ -880,7 +888,8 @@ class StackImages::Impl {
   const ClusterTags tags_;
   Logins logins_;
   const std::set<std::string> earlier_builds_;
-  std::vector<ServiceImage> services_;  // in the stack's order
+  std::vector<pb::ServiceSpec> left_out_;  // the deployed services outside of the scope
+  std::vector<ServiceImage> services_;     // in the stack's order
   std::map<std::string, ServiceImage*> by_key_;
   std::optional<Result<Builder>> builder_;
   std::optional<pb::ListNodesResponse> nodes_;

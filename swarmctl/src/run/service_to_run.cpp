@@ -18,6 +18,7 @@
 #include "stacks/progress_output.h"
 #include "stacks/project_label.h"
 #include "stacks/project_mounts.h"
+#include "stacks/scope.h"
 #include "stacks/short_names.h"
 #include "stacks/stack_commands.h"
 #include "stacks/stored_variables.h"
@@ -74,21 +75,10 @@ void KeepOnly(const std::string& key, convert::Stack* stack) {
       service.build = other.build;
     if (other_key != key) stack->left_out.emplace(other.spec.annotations().name());
   }
-  std::erase_if(stack->networks, [&task](const auto& network) {
-    return std::ranges::count(task.networks(), network.second.spec.annotations().name(),
-                              &pb::NetworkAttachmentConfig::target) == 0;
-  });
-  for (auto& [name, file] : stack->secrets) {
-    file.skipped = std::ranges::count(task.container().secrets(), name,
-                                      &pb::SecretReference::secret_name) == 0;
-  }
-  for (auto& [name, file] : stack->configs) {
-    file.skipped = std::ranges::count(task.container().configs(), name,
-                                      &pb::ConfigReference::config_name) == 0;
-  }
   service.needs.clear();
   service.spec.mutable_endpoint()->clear_ports();
   stack->services = {{key, std::move(service)}};
+  DropUnusedObjects(stack);
 }
 
 // The steps of a deployment for one service, up to where the service would be written.

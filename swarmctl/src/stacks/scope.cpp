@@ -58,6 +58,23 @@ std::set<std::string> KeysWithBaseImages(const convert::Stack& stack, std::set<s
   return keys;
 }
 
+void DropUnusedObjects(convert::Stack* stack) {
+  std::set<std::string> networks;
+  std::set<std::string> secrets;
+  std::set<std::string> configs;
+  for (const convert::StackService& service : stack->services | std::views::values) {
+    const pb::TaskSpec& task = service.spec.task();
+    for (const auto& use : task.networks()) networks.insert(use.target());
+    for (const auto& use : task.container().secrets()) secrets.insert(use.secret_name());
+    for (const auto& use : task.container().configs()) configs.insert(use.config_name());
+  }
+  std::erase_if(stack->networks, [&networks](const auto& network) {
+    return !networks.contains(network.second.spec.annotations().name());
+  });
+  for (auto& [key, file] : stack->secrets) file.skipped = !secrets.contains(key);
+  for (auto& [key, file] : stack->configs) file.skipped = !configs.contains(key);
+}
+
 Status ApplyScope(const DeployScope& scope, convert::Stack* stack) {
   std::vector<std::string> named;
   if (scope.services) {
@@ -95,7 +112,7 @@ Status ApplyScope(const DeployScope& scope, convert::Stack* stack) {
     if (const auto replicas = scope.replicas.find(key); replicas != scope.replicas.end())
       SWARM_RETURN_IF_ERROR(SetReplicas(key, replicas->second, &service));
   }
-  std::erase_if(stack->services, is_left_out);
+  if (std::erase_if(stack->services, is_left_out) > 0) DropUnusedObjects(stack);
   stack->starts = scope.starts;
   return Status::Ok();
 }

@@ -35,6 +35,9 @@ std::set<std::string> KeysWithNeeds(const convert::Stack& stack,
 // Returns `keys` with the services whose images their builds name in additional_contexts.
 std::set<std::string> KeysWithBaseImages(const convert::Stack& stack, std::set<std::string> keys);
 
+// Leaves out the networks, secrets and configs that none of the stack's services uses.
+void DropUnusedObjects(convert::Stack* stack);
+
 // Takes the services outside of the scope out of the stack, and marks the others. Call it after all
 // steps that look at other services, so that a service is the same as in a full deployment.
 Status ApplyScope(const DeployScope& scope, convert::Stack* stack);

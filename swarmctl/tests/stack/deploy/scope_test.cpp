@@ -26,7 +26,9 @@ convert::Stack StackToNarrow() {
   db: {image: db, container_name: db}
   api: {image: app, build: ., depends_on: [db]}
   web: {image: web, depends_on: [api]}
-  worker: {image: app})");
+  worker: {image: app, secrets: [key], networks: [proxy]}
+secrets: {key: {external: true}}
+networks: {proxy: {external: true}})");
   };
   return *convert::ToStack(*compose::ReadProject(sources), sources);
 }
@@ -42,6 +44,15 @@ TEST(DeployScopeTest, ANamedServiceBringsItsDependencies) {
   EXPECT_THAT(stack.left_out, ElementsAre("s_worker"));
   EXPECT_EQ(stack.services[1].second.recreation, Recreation::kIfChanged);
   EXPECT_EQ(stack.services[2].second.recreation, Recreation::kAlways);
+}
+
+TEST(DeployScopeTest, TheObjectsOfOtherServicesNeedNotExist) {
+  for (const std::string key : {"db", "worker"}) {
+    convert::Stack stack = StackToNarrow();
+    ASSERT_TRUE(ApplyScope({.services = {{key}}}, &stack).ok());
+    EXPECT_EQ(stack.secrets.at("key").skipped, key == "db");
+    EXPECT_THAT(stack.networks, ElementsAre(testing::Key(key == "db" ? "default" : "proxy")));
+  }
 }
 
 TEST(DeployScopeTest, WithoutDependenciesNothingIsAwaited) {
