@@ -70,7 +70,7 @@ std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, const TaskAddre
 // Returns the change of a task's rules after which, for `time`, connections to closed ports are
 // dropped.
 std::string DropAtClosedPorts(std::chrono::seconds time);
-// Extends that to open ports, until the task's rules are replaced.
+// Extends that to open ports for the same time.
 std::string DropAtOpenPortsToo();
 std::string RemoveTaskRules(bool ipv6);
 // Replaces `before` by `after` in the rules of a task. To add or remove a virtual IP, pass a

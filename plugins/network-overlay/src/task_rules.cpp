@@ -206,8 +206,10 @@ std::string DropAtClosedPorts(std::chrono::seconds time) {
 }
 
 std::string DropAtOpenPortsToo() {
-  return "add rule " + Table{kTaskTable}.ToString() +
-         " not_listening tcp flags & (syn | ack) == syn drop\n";
+  // It must precede the rule that accepts packets for open ports.
+  return "insert rule " + Table{kTaskTable}.ToString() +
+         " not_listening meta l4proto @starting iifname != \"lo\" "
+         "tcp flags & (syn | ack) == syn drop\n";
 }
 
 std::string RemoveTaskRules(bool ipv6) { return RemoveTable({kTaskTable, ipv6}); }

@@ -297,8 +297,12 @@ TEST_F(BalancingNetworkTest, AStartingTaskDropsConnectionsInsteadOfRefusingThem)
   EXPECT_EQ(ask("a", "10.0.1.13", kLate).error, ETIMEDOUT);
   EXPECT_EQ(ask("a", "10.0.1.13", Nodes::kTarget).server, "c");
   EXPECT_EQ(ask("c", "127.0.0.1", kLate), kRefused) << "the task's own health check is refused";
+  nodes_->Apply("c", DropAtOpenPortsToo());
+  EXPECT_EQ(ask("a", "10.0.1.13", Nodes::kTarget).error, ETIMEDOUT);
+  EXPECT_EQ(ask("c", "127.0.0.1", kLate), kRefused);
   nodes_->Apply("c", "flush set ip swarm starting\n");
   EXPECT_EQ(ask("a", "10.0.1.13", kLate), kRefused);
+  EXPECT_EQ(ask("a", "10.0.1.13", Nodes::kTarget).server, "c");
 }
 
 TEST_F(BalancingNetworkTest, TheNameServerAnswersAtALoopbackAddress) {
