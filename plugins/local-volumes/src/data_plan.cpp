@@ -15,7 +15,6 @@
 #include "mount_warnings.h"
 #include "placement.h"
 #include "project_node.h"
-#include "returning.h"
 #include "second_writers.h"
 
 namespace swarm::local_volumes {
@@ -392,8 +391,7 @@ std::vector<ServicePtr> PlannedServices(const Reader& store, const api::DataPlan
     const ServicePtr stored = FindService(store, service.spec().annotations().name());
     // A service whose mode changes is created anew.
     const bool stays = stored && stored->spec().mode_case() == service.spec().mode_case();
-    out.push_back(
-        ServiceWith(service.spec(), stays ? stored->id() : FormerIdOf(store, service.spec())));
+    out.push_back(ServiceWith(service.spec(), stays ? stored->id() : ""));
   }
   return out;
 }

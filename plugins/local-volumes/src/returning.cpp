@@ -11,15 +11,13 @@
 namespace swarm::local_volumes {
 namespace {
 
-// A deployment removes and creates a service in one release to give it new anonymous volumes.
-bool IsBeingReplaced(const auto& records, const std::string& name) {
+// A service that a deployment creates is new, as under Compose. Its `pre_start` steps rely on that,
+// because they have already written to the volumes that it will get.
+bool IsBeingDeployed(const auto& records, const std::string& name) {
   const auto number_of = [](const auto& record) { return record.value.number(); };
   const auto newest = std::ranges::max_element(records, {}, number_of);
-  if (newest == records.end() || newest->value.origin() != swarmd::v1::Release::DEPLOY ||
-      !std::ranges::contains(newest->value.to_write(), name))
-    return false;
-  const auto before = std::ranges::find(records, number_of(*newest) - 1, number_of);
-  return before != records.end() && before->value.services().contains(name);
+  return newest != records.end() && newest->value.origin() == swarmd::v1::Release::DEPLOY &&
+         std::ranges::contains(newest->value.to_write(), name);
 }
 
 }  // namespace
@@ -49,7 +47,7 @@ std::string FormerIdOf(const Reader& store, const pb::ServiceSpec& spec) {
   }
   if (owners.empty()) return "";
   const auto releases = services::kReleases.List(store, services::ReleaseKeyPrefix(stack));
-  if (IsBeingReplaced(releases, name)) return "";
+  if (IsBeingDeployed(releases, name)) return "";
   std::string former;
   std::uint64_t newest = 0;
   for (const auto& record : releases) {

@@ -1,5 +1,5 @@
-// A slot's anonymous volumes belong to its service's ID. A removed service that returns to its
-// stack therefore gets its former ID again, for as long as a release of the stack has it.
+// A slot's anonymous volumes belong to its service's ID. A removed service that a rollback
+// returns therefore gets its former ID again, for as long as a release of the stack has it.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -768,10 +768,21 @@ TEST_F(DataRulesTest, AServiceGetsItsAnonymousVolumeBackWhileAReleaseHasIt) {
   Report("n1", {volume});
   EXPECT_FALSE(HasExpired(*world_.view(), "n1", volume, WallTime(std::chrono::hours(1000))));
   EXPECT_EQ(catalog_.FormerId(db, *world_.view()), "shop_db");
-  EXPECT_THAT(PlanOf({db}), Not(HasSubstr("starts empty")));
   pb::ServiceSpec global = db;
   global.mutable_global();
   EXPECT_EQ(catalog_.FormerId(global, *world_.view()), "");
+
+  const auto id_during = [&](api::Release::Origin origin) {
+    api::Release next;
+    next.set_number(3);
+    next.set_origin(origin);
+    next.add_to_write("shop_db");
+    const std::string next_key = services::ReleaseKey("shop", 3);
+    world_.Write([&](Transaction& tx) { return services::kReleases.Put(tx, next_key, next); });
+    return catalog_.FormerId(db, *world_.view());
+  };
+  EXPECT_EQ(id_during(api::Release::DEPLOY), "");
+  EXPECT_EQ(id_during(api::Release::ROLLBACK), "shop_db");
 
   world_.Write([&](Transaction& tx) { return services::kReleases.Remove(tx, key); });
   Report("n1", {volume});

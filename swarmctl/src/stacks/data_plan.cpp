@@ -51,7 +51,43 @@ void AddImageVolumes(Invocation& run, const Plan& plan, DataPlanRequest* request
   }
 }
 
+// Compose promises a step no anonymous volume of a service with several replicas.
+bool IsReplacedAfterSteps(const ServiceStep& step) {
+  const model::Service service = model::Of(step.spec);
+  return step.action == Action::kReplace && service.Has(option::kPreStart) &&
+         step.spec.replicated().replicas() == 1 && !service.IsDisposable();
+}
+
 }  // namespace
+
+void CheckStepsOfReplaced(const DataPlanRequest& request, const ListLocalVolumesResponse* volumes,
+                          Plan* plan) {
+  int index = 0;
+  for (const ServiceStep& step : plan->services) {
+    const bool has_image_volumes = !request.services(index++).image_volumes().empty();
+    if (!IsReplacedAfterSteps(step)) continue;
+    const auto is_own = [&step](const LocalVolume& copy) {
+      return copy.volume().slot().service_id() == step.stored->id();
+    };
+    if (!has_image_volumes && !model::Of(step.spec).HasMount(model::Mount::Kind::kAnonymous) &&
+        volumes != nullptr && std::ranges::none_of(volumes->volumes(), is_own))
+      continue;
+    plan->errors.push_back(fmt::format(
+        "{}: its pre_start steps would write to the anonymous volumes that are being replaced; "
+        "remove the service first with `swarmctl compose rm -sf {}`",
+        step.where, step.key));
+  }
+}
+
+void DropWarningsOfReturningVolumes(Plan* plan) {
+  std::erase_if(plan->data, [plan](const swarmd::v1::VolumeNotice& notice) {
+    const auto returns = [&notice](const ServiceStep& step) {
+      return step.action == Action::kCreate && step.name() == notice.service();
+    };
+    return notice.kind() == swarmd::v1::VolumeNotice::CHANGED_MOUNT &&
+           !notice.service_id().empty() && std::ranges::any_of(plan->services, returns);
+  });
+}
 
 void CheckImageVolumesOfSteps(const DataPlanRequest& request, Plan* plan) {
   for (const ServiceStep& job : plan->services) {
@@ -94,6 +130,12 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   for (const pb::Service* orphan : plan->orphans) request.add_removed(NameOf(*orphan));
   AddImageVolumes(run, *plan, &request);
   CheckImageVolumesOfSteps(request, plan);
+  if (std::ranges::any_of(plan->services, IsReplacedAfterSteps)) {
+    ListLocalVolumesRequest current;
+    current.set_refresh(true);
+    const auto volumes = ListLocalVolumes(run.client, current);
+    CheckStepsOfReplaced(request, volumes.ok() ? &*volumes : nullptr, plan);
+  }
   const auto answer = run.client.Call(swarmd::v1::LocalVolumes::kGetDataPlan, request);
   if (IsUnanswered(answer.status())) return answer.status();
   if (!answer.ok()) {

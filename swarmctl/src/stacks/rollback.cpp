@@ -77,6 +77,7 @@ class StackRollback {
       for (const std::string& warning : plan.warnings) run_.Warn(warning);
       if (!plan.unchecked.empty()) run_.Warn(plan.unchecked);
       for (std::string& note : FilesThatStay(plan.services)) plan.notes.push_back(std::move(note));
+      DropWarningsOfReturningVolumes(&plan);
       PrintNotices(run_, plan);
       for (const std::string& line : SparedLines(plan)) run_.out += Escaped(line) + "\n";
     }

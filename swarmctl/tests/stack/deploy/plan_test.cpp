@@ -263,6 +263,25 @@ TEST_F(PlanTest, AStepCannotUseAVolumeOfTheImageThatDoesNotExistYet) {
   EXPECT_THAT(errors("pre_start: [{command: a}]"), IsEmpty());
 }
 
+TEST_F(PlanTest, AStepCannotWriteToAnonymousVolumesThatAreBeingReplaced) {
+  const std::string file = Web("pre_start: [{command: a}]");
+  Store(file);
+  const auto errors = [&](Action action, const swarmd::v1::ListLocalVolumesResponse* volumes) {
+    Plan plan = PlanFor(file);
+    plan.services.back().action = action;
+    swarmd::v1::DataPlanRequest request;
+    while (request.services_size() < std::ssize(plan.services)) request.add_services();
+    CheckStepsOfReplaced(request, volumes, &plan);
+    return plan.errors;
+  };
+  swarmd::v1::ListLocalVolumesResponse volumes;
+  EXPECT_THAT(errors(Action::kReplace, &volumes), IsEmpty());
+  volumes.add_volumes()->mutable_volume()->mutable_slot()->set_service_id("s_web");
+  EXPECT_THAT(errors(Action::kUpdate, &volumes), IsEmpty());
+  EXPECT_THAT(errors(Action::kReplace, &volumes), ElementsAre(HasSubstr("rm -sf web")));
+  EXPECT_THAT(errors(Action::kReplace, nullptr), ElementsAre(HasSubstr("rm -sf web")));
+}
+
 TEST_F(PlanTest, TheStepsOfANewServiceStageItsAnonymousVolumesOnItsNode) {
   (*AddOciNode().mutable_description()->mutable_engine()->mutable_labels())["swarm.features"] = "a";
   const std::string file = Web("volumes: [/data], pre_start: [{image: j}]");
