@@ -6,6 +6,7 @@
 
 #include "compose_commands/group.h"
 #include "compose_commands/lifecycle_progress.h"
+#include "compose_commands/renewed_files.h"
 #include "convert/fields.h"
 #include "convert/stack.h"
 #include "task_io/signals.h"
@@ -67,6 +68,7 @@ Status ComposeRestart(Invocation& run) {
     DropScheduledJobs(&all);
     services = WithDependencies(std::move(services), all, Reversed(RestartDependencies(all)));
   }
+  SWARM_RETURN_IF_ERROR(CheckNoFileIsRenewed(run, selection));
   SWARM_ASSIGN_OR_RETURN(const auto report, ReportContainers(run, services));
   return RestartInOrder(run, services, report);
 }

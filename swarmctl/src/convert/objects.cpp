@@ -82,9 +82,8 @@ Status ReadContentsOf(Conversion& all, const std::string& kind,
     if (content.ok()) {
       file.data = *std::move(content);
       file.skipped = false;
-      // A secret or config cannot be empty, but the result of a template can.
       if (file.data.empty() && file.driver.empty()) {
-        file.data = R"({{""}})";
+        file.data = kEmptyTemplate;
         file.templating = "golang";
       }
     } else if (used) {
@@ -160,6 +159,14 @@ std::string VolumeName(const compose::Project& project, const std::string& key) 
   return "";
 }
 
+std::string PayloadName(const compose::Project& project, const std::string& section,
+                        const std::string& key) {
+  for (const config::Entry& entry : Fields(project.root)[section].entries()) {
+    if (entry.key == key) return ToFile(project.name, entry).name;
+  }
+  return "";
+}
+
 std::set<std::string> ExternalVolumeNames(const compose::Project& project) {
   std::set<std::string> out;
   for (const config::Entry& entry : Fields(project.root)["volumes"].entries()) {
@@ -192,6 +199,17 @@ std::set<std::string> OwnPayloadNames(const compose::Project& project) {
       if (const StackFile file = ToFile(project.name, entry); !file.external)
         out.insert(kind + file.name);
     }
+  }
+  return out;
+}
+
+std::map<std::string, std::string> PayloadFiles(const compose::Project& project,
+                                                const std::string& section) {
+  std::map<std::string, std::string> out;
+  for (const config::Entry& entry : Fields(project.root)[section].entries()) {
+    const StackFile file = ToFile(project.name, entry);
+    const std::string path = Fields(entry.value)["file"].text();
+    if (!file.external && file.driver.empty() && !path.empty()) out[file.name] = path;
   }
   return out;
 }

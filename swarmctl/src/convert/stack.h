@@ -188,11 +188,19 @@ std::string ServiceName(const std::string& stack, const std::string& key);
 std::set<std::string> ServiceNames(const compose::Project& project);
 // The name of the project's volume with this key, or "" if it has none.
 std::string VolumeName(const compose::Project& project, const std::string& key);
+// The same for a secret or config. `section` is "secrets" or "configs".
+std::string PayloadName(const compose::Project& project, const std::string& section,
+                        const std::string& key);
 std::set<std::string> ExternalVolumeNames(const compose::Project& project);
 // The volumes that are not external, and that a service of the active profiles mounts.
 std::set<std::string> UsedVolumeNames(const compose::Project& project);
 // The secrets and configs that are not external, such as "secret shop_key".
 std::set<std::string> OwnPayloadNames(const compose::Project& project);
+// The paths of the "secrets" or "configs" that come from a file, by their names.
+std::map<std::string, std::string> PayloadFiles(const compose::Project& project,
+                                                const std::string& section);
+// Stands for an empty file. A secret or config cannot be empty, but the result of a template can.
+inline constexpr const char* kEmptyTemplate = R"({{""}})";
 
 // The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
 Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources);

@@ -38,6 +38,11 @@ class StopTest(Rig):
     def compose(self, line, **options):
         return self.ctl("compose", *line.split(), **options)
 
+    def refusal(self, line):
+        done = self.attempt("compose", *line.split())
+        self.assertNotEqual(done.returncode, 0)
+        return done.stderr.decode()
+
     def states(self):
         rows = map(json.loads, self.compose("-p shop ps -a --format json").splitlines())
         return sorted({"{Service} {State}".format(**row) for row in rows})
@@ -121,6 +126,28 @@ class StopTest(Rig):
         self.stop_and_start()
         self.restart_and_signal()
         self.remove()
+
+    def test_renewed_files_and_volumes(self):
+        app = {"image": "box:1", "command": ["/busybox", "sleep", "999"], "stop_grace_period": "0s",
+               "restart": "always", "volumes": ["/data"], "secrets": ["key"], "configs": ["text"],
+               "pre_start": [{"command": ["sh", "-c", "echo step >> /data/steps"]}]}
+        project = {"name": "shop", "services": {"app": app}, "secrets": {"key": {"file": "key"}},
+                   "configs": {"text": {"file": "text"}}}
+        Path("compose.yaml").write_text(json.dumps(project))
+        for name in ("key", "text"):
+            Path(name).write_text("old")
+        self.compose("up -d")
+        for name in ("key", "text"):
+            Path(name).write_text("new")
+            self.assertIn("compose up -d app", self.refusal("restart app"))
+            self.compose("up -d app")
+        self.compose("restart app")
+        self.assertEqual(self.inside("app", "echo old > /data/old; cat /run/secrets/key /text"), "newnew")
+        self.assertIn("rm -sf app", self.refusal("up -d -V"))
+        self.compose("rm -sf app")
+        self.compose("up -d")
+        self.assertEqual(self.inside("app", "cat /data/*"), "step\n")
+        self.compose("down -v")
 
 
 class DockerStopTest(OnDocker, StopTest):
