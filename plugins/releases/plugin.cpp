@@ -6,6 +6,7 @@
 #include "authors.h"
 #include "records.h"
 #include "release_service.h"
+#include "removed_services.h"
 #include "slow_releases.h"
 #include "swarm/fingerprint.h"
 #include "swarm/problems.h"
@@ -34,7 +35,7 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
   return DeclareProblems(kReleases.Unreadable(), kVersions.Unreadable(), kRollouts.Unreadable(),
-                         kVariables.Unreadable(), &FindSlowReleases);
+                         kVariables.Unreadable(), kRemovedServices.Unreadable(), &FindSlowReleases);
 }
 
 constexpr UnitDescriptor kUnits[] = {

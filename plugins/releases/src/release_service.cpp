@@ -10,6 +10,7 @@
 #include "kit/caller.h"
 #include "model/service.h"
 #include "records.h"
+#include "removed_services.h"
 #include "service/image_pins.h"
 #include "service/releases.h"
 #include "swarmd/v1/releases.calls.h"
@@ -127,6 +128,7 @@ void ReleaseService::OnCommit(const Commit& commit) {
       ScheduleAssessment(model::Of(*service).deployed_stack());
   }
   rollouts_.OnCommit(commit);
+  TrackRemovedServices(context_, commit);
 }
 
 void ReleaseService::Observe(const std::string& stack, const std::string& name,

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "kit/caller.h"
+#include "removed_services.h"
 #include "swarm/times.h"
 #include "swarmd/v1/variables.calls.h"
 
@@ -129,6 +130,8 @@ Status VariableService::List(const CallContext& call, const api::ListVariablesRe
   if (access::CallerOf(call).role != access::Role::kAdmin) {
     for (api::StackVariable& one : *all.mutable_variables()) one.clear_unapproved();
   }
+  if (const auto record = kRemovedServices.Get(*context_.Read(), kit::DerivedId(request.stack())))
+    *all.mutable_removed_services() = record->removed_services();
   reply(Payload::Of(std::move(all)));
   return Status::Ok();
 }

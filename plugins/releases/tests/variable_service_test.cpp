@@ -8,6 +8,7 @@
 
 #include "fakes/router.h"
 #include "fakes/world.h"
+#include "removed_services.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_releases;
 
@@ -78,6 +79,30 @@ TEST_F(VariableServiceTest, TheLastVariableTakesTheRecordWithIt) {
   EXPECT_EQ(kVariables.Keys(*world_.view()).size(), 1U);
   ASSERT_TRUE(Await(Change("shop", {}, "A")).ok());
   EXPECT_EQ(kVariables.Keys(*world_.view()).size(), 0U);
+}
+
+TEST_F(VariableServiceTest, ARemovedServiceLeavesTheNamesOfItsVariablesUntilItReturns) {
+  const auto fill = [](pb::Service& service) {
+    auto& annotations = *service.mutable_spec()->mutable_annotations();
+    annotations.set_name("shop_db");
+    (*annotations.mutable_labels())["com.docker.stack.namespace"] = "shop";
+    (*annotations.mutable_labels())["swarm.variables"] = "TOKEN";
+    for (const char* entry : {"A=hidden", "B="})
+      service.mutable_spec()->mutable_task()->mutable_container()->add_env(entry);
+  };
+  const auto is_noted = [this] { return !kRemovedServices.Keys(*world_.view()).empty(); };
+  world_.AddService("first", 1, fill);
+  world_.RemoveService("first");
+  ASSERT_TRUE(world_.Until(is_noted));
+  api::ListVariablesRequest request;
+  request.set_stack("shop");
+  const auto answer = Await(Send("ListVariables", Payload::Of(std::move(request))));
+  const auto all = answer.value().As<api::StackVariables>().value();
+  ASSERT_EQ(all->removed_services_size(), 1);
+  EXPECT_EQ(all->removed_services(0).sources(), "TOKEN");
+  EXPECT_THAT(all->removed_services(0).filled(), ElementsAre("A"));
+  world_.AddService("second", 1, fill);
+  EXPECT_TRUE(world_.Until([&] { return !is_noted(); }));
 }
 
 TEST_F(VariableServiceTest, ARefusedChangeStoresNothing) {

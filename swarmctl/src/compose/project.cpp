@@ -123,7 +123,7 @@ class ProjectReader {
     if (!sources_.keeps_variables) SWARM_RETURN_IF_ERROR(RefuseUnsupportedKeys(&project.root));
     project.folder = scope_.folder;
     project.lookup = scope_.lookup;
-    project.variable_use = VariableUseOf(project.root, context_, has_stored_);
+    project.variable_use = VariableUseOf(project.root, context_, has_stored_, sources_.environment);
     project.variable_use.unread = unread_;
     project.defined_variables = std::move(context_.defined_variables);
     project.relative_paths = std::move(context_.relative_paths);

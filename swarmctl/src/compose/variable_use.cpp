@@ -44,7 +44,8 @@ std::map<std::string, std::string> EmptiedEntries(const Node& service, const Con
 
 }  // namespace
 
-VariableUse VariableUseOf(const Node& root, const Context& context, bool has_stored) {
+VariableUse VariableUseOf(const Node& root, const Context& context, bool has_stored,
+                          const variables::Lookup& shell) {
   VariableUse out;
   for (const auto& [place, lookups] : context.lookups) {
     out.lacking.insert_range(lookups.lacking);
@@ -62,6 +63,9 @@ VariableUse VariableUseOf(const Node& root, const Context& context, bool has_sto
     if (use.sources.empty()) continue;
     // Any value of .env may have been made of these.
     if (of_variable_files != nullptr) use.sources.insert_range(of_variable_files->given);
+    for (const std::string& source : std::set(use.sources)) {
+      if (shell(source)) use.sources.insert(kShellMark + source);
+    }
     if (has_stored) use.sources.insert(kStoredSource);
   }
   return out;

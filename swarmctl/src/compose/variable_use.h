@@ -7,12 +7,15 @@
 
 #include "config/tree.h"
 #include "swarm/status.h"
+#include "variables/interpolation.h"
 
 namespace swarm::ctl::compose {
 
 struct Context;
 
 // A *source* is a variable's name, kEnvFileMark with the path of an env file, or kStoredSource.
+// A variable whose value is the shell's is listed a second time, after kShellMark.
+inline constexpr const char* kShellMark = "$";
 inline constexpr std::string_view kEnvFileMark = "./";
 inline constexpr const char* kStoredSource = "(cluster)";
 
@@ -33,6 +36,7 @@ struct VariableUse {
 };
 
 // `root` is the complete project. `has_stored` says whether the stack has stored variables.
-VariableUse VariableUseOf(const config::Node& root, const Context& context, bool has_stored);
+VariableUse VariableUseOf(const config::Node& root, const Context& context, bool has_stored,
+                          const variables::Lookup& shell);
 
 }  // namespace swarm::ctl::compose

@@ -71,7 +71,8 @@ Status BuildOnly(Invocation& run, convert::Stack stack, bool pushes) {
 
 Status ComposeBuild(Invocation& run) {
   SWARM_RETURN_IF_ERROR(RefuseBuildFlags(run.flags));
-  SWARM_ASSIGN_OR_RETURN(ProjectStack files, ReadProjectStack(run, run.arguments));
+  SWARM_ASSIGN_OR_RETURN(ProjectStack files,
+                         ReadProjectStack(run, run.arguments, EnvFiles::kSkipped));
   convert::Stack& stack = files.stack;
   stack.as_compose = true;
   KeepBuildsOf(run, &stack);

@@ -11,7 +11,8 @@
 
 namespace swarm::ctl {
 
-Result<ProjectStack> ReadProjectStack(Invocation& run, const std::vector<std::string>& keys) {
+Result<ProjectStack> ReadProjectStack(Invocation& run, const std::vector<std::string>& keys,
+                                      EnvFiles env_files) {
   if (run.flags.Bool("all-resources")) {
     return Status(Code::kInvalidArgument,
                   "--all-resources cannot be used here, because a stack has only the networks and "
@@ -19,13 +20,14 @@ Result<ProjectStack> ReadProjectStack(Invocation& run, const std::vector<std::st
   }
   compose::Sources sources = SourcesOf(run);
   sources.named_services = keys;
-  auto project = compose::ReadProject(sources);
+  sources.keeps_env_files = env_files == EnvFiles::kSkipped;
+  auto project = ReadProjectOf(sources);
   if (project.status().code() == Code::kNotFound) {
     return Status(Code::kNotFound,
                   "no configuration file provided: not found\n"
                   "hint: go to the project's folder, or name its file with -f");
   }
-  if (!project.ok()) return project.status().WithMessage(Escaped(project.status().message()));
+  SWARM_RETURN_IF_ERROR(project.status());
   SWARM_RETURN_IF_ERROR(CheckNoVariableIsWithheld(*project));
   SWARM_ASSIGN_OR_RETURN(convert::Stack stack, ConvertProject(run, *project));
   SWARM_RETURN_IF_ERROR(CheckServiceKeys(stack, keys));

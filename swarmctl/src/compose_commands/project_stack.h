@@ -1,6 +1,7 @@
 // What the verbs that deploy, build or pull have in common.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -15,8 +16,12 @@ struct ProjectStack {
   convert::Stack stack;
 };
 
+// Only a command that creates containers needs the `env_file` of services.
+enum class EnvFiles : std::uint8_t { kRead, kSkipped };
+
 // Reads and converts the files. Each of `keys` must be a service, and activates its profiles.
-Result<ProjectStack> ReadProjectStack(Invocation& run, const std::vector<std::string>& keys);
+Result<ProjectStack> ReadProjectStack(Invocation& run, const std::vector<std::string>& keys,
+                                      EnvFiles env_files = EnvFiles::kRead);
 
 // A copy of the command's flags, with `words` parsed as flags of `stack deploy`.
 Result<Flags> WithDeployFlags(const Invocation& run, std::vector<std::string> words);

@@ -15,7 +15,8 @@ Status ComposePull(Invocation& run) {
   const std::string policy = run.flags.String("policy");
   if (!policy.empty() && policy != "missing" && policy != "always")
     return run.Misused("--policy is " + gotext::Quote(policy) + ", but must be missing or always");
-  SWARM_ASSIGN_OR_RETURN(ProjectStack files, ReadProjectStack(run, run.arguments));
+  SWARM_ASSIGN_OR_RETURN(ProjectStack files,
+                         ReadProjectStack(run, run.arguments, EnvFiles::kSkipped));
   DeployScope scope{.services = std::nullopt, .with_dependencies = run.flags.Bool("include-deps")};
   if (!run.arguments.empty()) scope.services = run.arguments;
   SWARM_RETURN_IF_ERROR(ApplyScope(scope, &files.stack));

@@ -13,13 +13,14 @@
 namespace swarm::ctl {
 namespace {
 
-// As in Compose, a name without a file makes the files needless.
+// As in Compose, a name without a file makes the files needless, and no `env_file` is read.
 Result<Selection> ReadFiles(Invocation& run) {
-  const compose::Sources sources = SourcesOf(run);
+  compose::Sources sources = SourcesOf(run);
+  sources.keeps_env_files = true;
   Selection out;
   out.stack = sources.name;
   if (!sources.name.empty() && sources.files.empty()) return out;
-  auto project = compose::ReadProject(sources);
+  auto project = ReadProjectOf(sources);
   if (project.ok()) {
     out.stack = project->name;
     out.project = std::move(*project);
@@ -32,8 +33,7 @@ Result<Selection> ReadFiles(Invocation& run) {
   }
   out.stack = sources.environment("COMPOSE_PROJECT_NAME").value_or("");
   if (!out.stack.empty()) return out;
-  if (project.status().code() != Code::kNotFound)
-    return project.status().WithMessage(Escaped(project.status().message()));
+  if (project.status().code() != Code::kNotFound) return project.status();
   return Status(
       Code::kNotFound,
       "no configuration file provided: not found\n"

@@ -155,7 +155,7 @@ class RunPreparation {
     ProgressOutput output(run_, std::move(flags));
     const ClusterTags tags = ClusterTags::Read(output.run(), stack_);
     SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(output.run(), &stack_, stored_, tags));
-    if (!is_dry()) SWARM_RETURN_IF_ERROR(images.Build());
+    if (!is_dry()) SWARM_RETURN_IF_ERROR(images.BuildForOneOff());
     std::string& image = *wanted().spec.mutable_task()->mutable_container()->mutable_image();
     if (wanted().renewal && !image.contains('@')) {
       const std::string digest = tags.LoadedDigest(TaggedName(image));
@@ -188,11 +188,11 @@ class RunPreparation {
 Result<std::optional<compose::Project>> ReadProjectFor(compose::Sources sources,
                                                        const std::string& name) {
   sources.service = name;
-  auto project = compose::ReadProject(sources);
+  auto project = ReadProjectOf(sources);
   if (project.ok()) return std::optional(*std::move(project));
   if (project.status().code() == Code::kNotFound) return std::optional<compose::Project>();
-  return Bad(Escaped("cannot look for service " + name +
-                     " in the Compose files: " + project.status().message()));
+  return Bad("cannot look for service " + Escaped(name) +
+             " in the Compose files: " + project.status().message());
 }
 
 }  // namespace

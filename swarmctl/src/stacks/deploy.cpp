@@ -194,7 +194,7 @@ class Deployment {
     SWARM_RETURN_IF_ERROR(AdaptMounts());
     SWARM_RETURN_IF_ERROR(AddLabels());
     SWARM_RETURN_IF_ERROR(ApplyScope(options_.scope, &stack_));
-    SWARM_RETURN_IF_ERROR(GuardVariables(stored_, &stack_));
+    SWARM_RETURN_IF_ERROR(GuardVariables(run_.client, stored_, &stack_));
     const ClusterTags tags = ClusterTags::Read(run_, stack_);
     if (!stack_.starts && !tags.listed().has_of_stack()) SWARM_RETURN_IF_ERROR(CheckCanStop(run_));
     SWARM_RETURN_IF_ERROR(FindComposeProject(tags.listed().of_stack()));

@@ -14,6 +14,9 @@
 #include "output/words.h"
 #include "stacks/deleted_services.h"
 #include "stacks/project_marks.h"
+#include "storage/local_volumes.h"
+#include "swarm/times.h"
+#include "swarmd/v1/variables.calls.h"
 
 namespace swarm::ctl {
 namespace {
@@ -51,14 +54,17 @@ class Losses {
     for (const auto& [entry, variable] : use.emptied) {
       if (lost.contains(entry)) variables_[variable].insert(service);
     }
-    const std::string noted(model::Of(deployed).Value(option::kVariables));
-    // The checkout that gave a value may return to the files' default.
+    const auto noted =
+        Split(std::string(model::Of(deployed).Value(option::kVariables)), kSourceSeparator);
+    // A value of the shell is meant for one command, so its checkout may return to the default.
     const bool is_own = AreOfSameCheckout(MarksOfService(deployed), MarksOfService(wanted));
-    for (const std::string& source : Split(noted, kSourceSeparator)) {
+    for (const std::string& source : noted) {
       needs_stored_ = needs_stored_ || source == compose::kStoredSource;
       if (!project_.lacking.contains(source) || use.sources.contains(source)) continue;
       if (!source.starts_with(compose::kEnvFileMark)) {
-        if (!is_own || project_.blank.contains(source)) variables_[source].insert(service);
+        const bool may_return =
+            is_own && std::ranges::contains(noted, compose::kShellMark + source);
+        if (!may_return || project_.blank.contains(source)) variables_[source].insert(service);
       } else if (!lost.empty()) {
         files_[source.substr(compose::kEnvFileMark.size())][service] = lost;
       }
@@ -115,10 +121,58 @@ class Losses {
   bool needs_stored_ = false;
 };
 
+// Has as much of the specification as Losses reads.
+pb::ServiceSpec OutlineOf(const swarmd::v1::RemovedService& removed) {
+  pb::ServiceSpec out;
+  out.mutable_annotations()->set_name(removed.name());
+  option::kVariables.Set(out.mutable_annotations()->mutable_labels(), removed.sources());
+  option::kDefinedIn.Set(out.mutable_annotations()->mutable_labels(), removed.defined_in());
+  for (const std::string& name : removed.filled())
+    out.mutable_task()->mutable_container()->add_env(name + "=?");
+  return out;
+}
+
+// Returns when the oldest of the volumes that `down -v` would delete was created.
+Result<WallTime> BeginOfData(Client& client, const convert::Stack& stack) {
+  const auto listed = ListLocalVolumes(client, {});
+  WallTime out = WallTime::max();
+  if (IsLacking(listed.status())) return out;
+  SWARM_RETURN_IF_ERROR(listed.status());
+  Names own;
+  for (const auto& [key, volume] : stack.volumes) {
+    if (!volume.external) own.insert(volume.name);
+  }
+  for (const LocalVolume& copy : listed->volumes()) {
+    if (own.contains(copy.volume().name()) && copy.state() != LocalVolume::SET_ASIDE)
+      out = std::min(out, ToWallTime(copy.volume().created_at()));
+  }
+  return out;
+}
+
+// Returns the removed services whose data the deployment would use again.
+Result<std::vector<pb::ServiceSpec>> RemovedWithData(Client& client, const convert::Stack& stack) {
+  std::vector<pb::ServiceSpec> out;
+  if (stack.variable_use.lacking.empty() || stack.volumes.empty()) return out;
+  swarmd::v1::ListVariablesRequest request;
+  request.set_stack(stack.name);
+  const auto listed = client.Call(swarmd::v1::Variables::kListVariables, request);
+  if (IsLacking(listed.status())) return out;
+  SWARM_RETURN_IF_ERROR(listed.status());
+  if (listed->removed_services().empty()) return out;
+  SWARM_ASSIGN_OR_RETURN(const WallTime begin, BeginOfData(client, stack));
+  for (const auto& removed : listed->removed_services()) {
+    if (begin <= ToWallTime(removed.removed_at())) out.push_back(OutlineOf(removed));
+  }
+  return out;
+}
+
 }  // namespace
 
-Status GuardVariables(const pb::ListServicesResponse& deployed, convert::Stack* stack) {
+Status GuardVariables(Client& client, const pb::ListServicesResponse& deployed,
+                      convert::Stack* stack) {
   std::map<std::string, const pb::ServiceSpec*> specs;
+  SWARM_ASSIGN_OR_RETURN(const auto removed, RemovedWithData(client, *stack));
+  for (const pb::ServiceSpec& spec : removed) specs[spec.annotations().name()] = &spec;
   for (const pb::Service& service : deployed.services())
     specs[service.spec().annotations().name()] = &service.spec();
   Losses losses(stack->variable_use);

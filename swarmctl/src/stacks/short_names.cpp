@@ -20,6 +20,7 @@ namespace {
 
 compose::Sources SourcesForNames(Invocation& run) {
   compose::Sources sources = SourcesOf(run);
+  sources.keeps_env_files = true;
   // Without the flags for Compose files, --env-file has the variables of a container.
   const auto selects_files = [](const FlagSpec& flag) {
     return flag.name == "compose-file" || flag.key == "compose-file";
@@ -165,6 +166,11 @@ Result<pb::Task> FindNamedTask(Invocation& run, const std::string& text, Purpose
   if (!stack.ok()) return FindTask(run.client, text);
   SWARM_ASSIGN_OR_RETURN(const auto own, FindOwnService(run, *stack, text.substr(0, dot), purpose));
   return FindTask(run.client, own ? NameOf(*own) + text.substr(dot) : text);
+}
+
+std::string PayloadOfProject(Invocation& run, const std::string& kind, const std::string& key) {
+  const auto project = compose::ReadProject(SourcesForNames(run));
+  return project.ok() ? convert::PayloadName(*project, kind + "s", key) : "";
 }
 
 Result<std::string> NamedVolume(Invocation& run, const std::string& text) {

@@ -37,4 +37,8 @@ Result<pb::Task> FindNamedTask(Invocation& run, const std::string& text, Purpose
 // `text`. It is an error if both volumes exist.
 Result<std::string> NamedVolume(Invocation& run, const std::string& text);
 
+// Returns the name of the project's secret or config with this key, or else "". `kind` is "secret"
+// or "config".
+std::string PayloadOfProject(Invocation& run, const std::string& kind, const std::string& key);
+
 }  // namespace swarm::ctl

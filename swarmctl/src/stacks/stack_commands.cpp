@@ -9,6 +9,7 @@
 
 #include "base/json.h"
 #include "cli/command.h"
+#include "cli/errors.h"
 #include "cli/registration.h"
 #include "compose/project.h"
 #include "convert/stack.h"
@@ -95,11 +96,11 @@ Result<convert::Stack> ReadStack(Invocation& run, compose::Sources sources, cons
                                  compose::Project* project) {
   if (!run.arguments.empty()) sources.name = run.arguments[0];
   sources.named_services = run.flags.Strings("service");
-  auto read = compose::ReadProject(sources);
+  auto read = ReadProjectOf(sources);
   if (read.status().code() == Code::kNotFound) {
     return run.Misused("there is no compose.yaml here; name a file with -c");
   }
-  if (!read.ok()) return InOneLine(read.status());
+  if (!read.ok()) return read.status();
   *project = std::move(*read);
   if (project->name.empty()) project->name = fallback;
   return ConvertProject(run, *project);
@@ -181,6 +182,7 @@ Status RemoveStackOfFolder(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const std::string name, StackOfFolder(run));
   compose::Sources sources = SourcesOf(run);
   sources.profiles = {"*"};
+  sources.keeps_env_files = true;
   const auto project = compose::ReadProject(sources);
   SWARM_ASSIGN_OR_RETURN(const std::string doubt, DoubtAboutStack(run, name, project));
   if (doubt.empty()) return RemoveStack(run, name, convert::ExternalVolumeNames(*project));
@@ -207,6 +209,23 @@ constexpr const char* kRemoveAbout =
     "unless you add --volumes.";
 
 }  // namespace
+
+Result<compose::Project> ReadProjectOf(compose::Sources sources) {
+  Status of_cluster;
+  if (sources.stored_variables) {
+    sources.stored_variables = [&of_cluster,
+                                ask = sources.stored_variables](const std::string& stack) {
+      auto stored = ask(stack);
+      of_cluster = stored.status();
+      return stored;
+    };
+  }
+  auto project = compose::ReadProject(sources);
+  if (of_cluster.code() == Code::kNotFound) return Bad(of_cluster.message());
+  SWARM_RETURN_IF_ERROR(of_cluster);
+  if (!project.ok()) return InOneLine(project.status());
+  return project;
+}
 
 Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project) {
   auto stack = convert::ToStack(project, SourcesOf(run));

@@ -17,6 +17,9 @@ std::vector<FlagSpec> ComposeFileFlags();
 compose::Sources SourcesOf(Invocation& run);
 // The same for a command that only shows the files, and so can do without the stored variables.
 compose::Sources OfflineSourcesOf(Invocation& run);
+// Like compose::ReadProject, but the error is ready for output: what comes from the files is
+// escaped, and an error of the cluster keeps its lines. Only a missing project is NotFound.
+Result<compose::Project> ReadProjectOf(compose::Sources sources);
 // Converts the project, and prints its warnings.
 Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project);
 

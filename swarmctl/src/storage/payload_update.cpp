@@ -15,6 +15,7 @@
 #include "rollout/objects.h"
 #include "services/admission_warnings.h"
 #include "stacks/cluster_state.h"
+#include "stacks/short_names.h"
 #include "storage/payload_versions.h"
 #include "swarmd/v1/labels.calls.h"
 #include "wait/wait.h"
@@ -70,8 +71,8 @@ class PayloadUpdate {
   Status CheckUpdatable() const {
     if (earlier_.empty()) {
       return {Code::kNotFound,
-              fmt::format("{} not found\nhint: create it with `swarmctl {} create`", Subject(),
-                          Kind::kWord)};
+              fmt::format("{} not found\nhint: create it with `swarmctl {} create {}`", Subject(),
+                          Kind::kWord, Escaped(name_))};
     }
     if (option::kProjectFile.In(earlier_.front().spec().annotations())) {
       return {Code::kFailedPrecondition,
@@ -204,14 +205,31 @@ class PayloadUpdate {
   std::vector<Object> earlier_;
 };
 
+// In a project's folder, a key of its files means the project's object, as it does for volumes.
+template <class Kind>
+Result<std::string> NamedPayload(Invocation& run, const std::string& text) {
+  std::string own = PayloadOfProject(run, std::string(Kind::kWord), text);
+  if (own.empty() || own == text) return text;
+  SWARM_ASSIGN_OR_RETURN(const auto other, VersionsOf<Kind>(run.client, text));
+  if (other.empty()) return own;
+  SWARM_ASSIGN_OR_RETURN(const auto versions, VersionsOf<Kind>(run.client, own));
+  if (versions.empty()) return text;
+  return Status(
+      Code::kInvalidArgument,
+      fmt::format(
+          "{0} may be this project's {2} {1}, or the {2} {0}\nhint: write {1}, or the ID {3}",
+          Escaped(text), Escaped(own), Kind::kWord, other.front().id()));
+}
+
 }  // namespace
 
 template <class Kind>
 Status UpdatePayload(Invocation& run, const std::string& text, const std::string& data) {
+  SWARM_ASSIGN_OR_RETURN(const std::string name, NamedPayload<Kind>(run, text));
   // A deployment may have removed the version with the plain name.
-  const auto found = Kind::Find(run.client, text, Purpose::kChange);
+  const auto found = Kind::Find(run.client, name, Purpose::kChange);
   if (!found.ok() && found.status().code() != Code::kNotFound) return found.status();
-  return PayloadUpdate<Kind>(run, found.ok() ? services::NameInStack(*found) : text).Run(data);
+  return PayloadUpdate<Kind>(run, found.ok() ? services::NameInStack(*found) : name).Run(data);
 }
 
 template Status UpdatePayload<Secrets>(Invocation&, const std::string&, const std::string&);

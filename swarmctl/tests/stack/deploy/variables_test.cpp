@@ -1,12 +1,14 @@
 // Stored and lacking variables, from the files to the services that a deployment writes.
 #include <gmock/gmock.h>
 
+#include <cstdlib>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "../../fake_manager.h"
 #include "../../objects.h"
+#include "swarmd/v1/local_volumes.pb.h"
 #include "swarmd/v1/variables.pb.h"
 
 namespace swarm::ctl {
@@ -89,17 +91,60 @@ TEST_F(DeployedVariablesTest, AnUnsetVariableTakesNoValueAway) {
   }
 }
 
-TEST_F(DeployedVariablesTest, OnlyTheSameCheckoutReturnsToADefault) {
+TEST_F(DeployedVariablesTest, OnlyTheSameCheckoutReturnsFromAValueOfTheShellToADefault) {
   const std::string keys = "image: i, environment: {A: '${VAR:-0}'}";
   files_["/p/.env"] = "VAR=1";
   ASSERT_EQ(Deploy(keys).exit_code, 0);
   files_.erase("/p/.env");
+  EXPECT_THAT(Deploy(keys).err, HasSubstr("VAR is not set, but"));
+  setenv("VAR", "2", 1);
+  EXPECT_EQ(Deploy(keys).exit_code, 0);
+  unsetenv("VAR");
   EXPECT_THAT(Deploy(keys + ", command: 'run $VAR'").err, HasSubstr("VAR is not set, but"));
   files_["/q/c.yaml"] = "services: {web: {" + keys + "}}";
   EXPECT_THAT(Run({"stack", "deploy", "-c", "/q/c.yaml", "s", "--wait=false"}).err,
               HasSubstr("VAR is not set, but"));
   EXPECT_EQ(Deploy(keys).exit_code, 0);
   EXPECT_THAT(Env(), UnorderedElementsAre("A=0"));
+}
+
+TEST_F(DeployedVariablesTest, ARemovedServiceCountsWhileAVolumeFromItsTimeExists) {
+  Answer("ListVariables", Make<swarmd::v1::StackVariables>(R"(removed_services {
+      name: "s_web" sources: "VAR" removed_at { seconds: 50 } })"));
+  const auto deploy = [this](const std::string& variable, const std::string& listed) {
+    service_.Clear();
+    manager_->stream = {Payload::Of(Make<swarmd::v1::ListLocalVolumesResponse>(listed))};
+    files_["/p/c.yaml"] =
+        "{volumes: {data: {}}, services: {web: {image: 'i:${" + variable + ":-1}'}}}";
+    return Run({"stack", "deploy", "-c", "/p/c.yaml", "s", "--wait=false"});
+  };
+  const std::string old = R"(volumes { volume { name: "s_data" created_at { seconds: 40 } } })";
+  EXPECT_THAT(deploy("VAR", old).err, HasSubstr("VAR is not set, but had a value for s_web"));
+  EXPECT_EQ(deploy("NEVER_SET", old).exit_code, 0);
+  EXPECT_EQ(deploy("VAR", "").exit_code, 0);
+  EXPECT_EQ(deploy("VAR", R"(volumes { volume { name: "s_data" created_at { seconds: 60 } } })")
+                .exit_code,
+            0);
+}
+
+TEST_F(DeployedVariablesTest, AnErrorOfTheClusterKeepsItsLines) {
+  Refuse("ListVariables", {Code::kInvalidArgument, "no access\nhint: ask"});
+  EXPECT_THAT(Deploy("image: i").err, HasSubstr("no access\nhint: ask"));
+  for (const char* verb : {"up", "ps"})
+    EXPECT_THAT(Run({"compose", "-f", "/p/c.yaml", verb}).err, HasSubstr("no access\nhint: ask"));
+}
+
+TEST_F(DeployedVariablesTest, OnlyCommandsThatCreateContainersNeedEnvFiles) {
+  files_["/p/c.yaml"] = "services: {web: {image: i, env_file: app.env}}";
+  for (const char* verb : {"ps", "logs", "stop", "build"})
+    EXPECT_THAT(Run({"compose", "-f", "/p/c.yaml", verb}).err, Not(HasSubstr("env"))) << verb;
+  EXPECT_THAT(Run({"compose", "-f", "/p/c.yaml", "up"}).err, HasSubstr("app.env: no such file"));
+}
+
+TEST_F(DeployedVariablesTest, SecretUpdateTakesTheKeyOfTheProjectsSecret) {
+  files_["compose.yaml"] = "{name: s, services: {web: {image: i}}, secrets: {key: {file: k}}}";
+  files_["new"] = "value";
+  EXPECT_THAT(Run({"secret", "update", "key", "new"}).err, HasSubstr("secret s_key not found"));
 }
 
 TEST_F(DeployedVariablesTest, AnAdministratorDeploysNoUnapprovedValue) {
