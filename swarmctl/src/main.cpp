@@ -19,6 +19,7 @@
 
 #include "access/grant_text.h"
 #include "access/local_socket.h"
+#include "cli/interrupt_note.h"
 #include "cli/programs.h"
 #include "contexts/contexts.h"
 #include "manager/ssh_tunnel.h"
@@ -122,8 +123,8 @@ bool Pause(swarm::Duration duration) {
     action.sa_handler = [](int) {
       const char byte = 0;
       [[maybe_unused]] const ssize_t written = write(interrupts[1], &byte, 1);
+      swarm::ctl::EndAtNextInterrupt();
     };
-    action.sa_flags = static_cast<int>(SA_RESETHAND);
     sigaction(SIGINT, &action, nullptr);
   }
   pollfd wait{interrupts[0], POLLIN, 0};

@@ -61,6 +61,16 @@ const std::string* ServiceWith(const ServicesByImage& services, const api::Image
 // Pruning spares these, because a deployment may be about to use one: see PlanUnusedCopies.
 bool IsCopyOfFiles(const api::Image& image) { return !image.files_digest().empty(); }
 
+// Returns the part that a name shares with the other builds that swarmctl has made for one image
+// name, such as "shop:1-build-" of "shop:1-build-4f1c0a9be6d2". Returns "" for any other name.
+std::string_view BuildSeriesOf(std::string_view name) {
+  constexpr std::size_t kIdDigits = 12;
+  const std::string_view series = name.substr(0, name.find_last_not_of("0123456789abcdef") + 1);
+  const bool is_build = name.size() == series.size() + kIdDigits &&
+                        (series.ends_with(":build-") || series.ends_with("-build-"));
+  return is_build ? series : std::string_view();
+}
+
 bool IsInCatalog(const Catalog& catalog, const api::Image& image) {
   const auto found = catalog.find(image.name());
   return found != catalog.end() && found->second.digest() == image.digest();
@@ -244,13 +254,16 @@ Removal PlanOldestTag(const Catalog& catalog, const Directory& directory, const 
   std::ranges::sort(all, std::greater(),
                     [](const api::Image& image) { return ToWallTime(image.named_at()); });
   std::set<std::string> superseded;
+  std::set<std::string_view> seen_series;
   const api::Image* oldest = nullptr;
   for (const api::Image& image : all) {
     if (!IsInCatalog(catalog, image) || IsCopyOfFiles(image)) continue;
     const std::string repository = image.name().substr(0, image.name().rfind(':'));
+    const std::string_view series = BuildSeriesOf(image.name());
+    const bool is_newest_build = !series.empty() && seen_series.insert(series).second;
     if (ServiceWith(services, image) != nullptr) {
       superseded.insert(repository);
-    } else if (superseded.contains(repository)) {
+    } else if (superseded.contains(repository) && !is_newest_build) {
       oldest = &image;
     }
   }

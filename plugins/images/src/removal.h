@@ -37,7 +37,7 @@ Removal PlanUnusedCopies(const Catalog& catalog, const Directory& directory, con
 
 // Plans to remove the oldest tag in the catalog (the images that were loaded from archives) that no
 // service or retained release needs. It considers a tag only if a newer tag of the same repository
-// is still needed.
+// is still needed, and never the newest build of a name.
 Removal PlanOldestTag(const Catalog& catalog, const Directory& directory, const Reader& reader);
 
 }  // namespace swarm::image_sharing

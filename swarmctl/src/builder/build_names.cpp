@@ -10,17 +10,31 @@ namespace swarm::ctl {
 namespace {
 
 constexpr std::string_view kBuildPrefix = "build-";
+// The dot sets these names apart from the builds of a tag "run".
+constexpr std::string_view kOneOffPrefix = "run.build-";
 constexpr std::size_t kBuildIdDigits = 12;
-// A tag has at most 128 characters. This many remain for the user's tag before the suffix.
-constexpr std::size_t kMaxKeptOfTag = 128 - 1 - kBuildPrefix.size() - kBuildIdDigits;
+constexpr std::size_t kLongestTag = 128;
+
+std::string WithSuffix(const std::string& name, std::string_view prefix, const std::string& id) {
+  const std::size_t tag_at = name.rfind(':') + 1;
+  const std::string tag = name.substr(tag_at, kLongestTag - 1 - prefix.size() - kBuildIdDigits);
+  return name.substr(0, tag_at) + (tag == "latest" ? "" : tag + "-") + std::string(prefix) +
+         id.substr(0, kBuildIdDigits);
+}
 
 }  // namespace
 
 std::string BuildName(const std::string& name, const std::string& id) {
-  const std::size_t tag_at = name.rfind(':') + 1;
-  const std::string tag = name.substr(tag_at, kMaxKeptOfTag);
-  return name.substr(0, tag_at) + (tag == "latest" ? "" : tag + "-") + std::string(kBuildPrefix) +
-         id.substr(0, kBuildIdDigits);
+  return WithSuffix(name, kBuildPrefix, id);
+}
+
+std::string OneOffBuildName(const std::string& name, const std::string& id) {
+  return WithSuffix(name, kOneOffPrefix, id);
+}
+
+bool IsOneOffBuild(const std::string& image) {
+  const std::string id = BuildIdIn(image);
+  return !id.empty() && TaggedName(image).ends_with(std::string(kOneOffPrefix) + id);
 }
 
 std::string BuildIdIn(const std::string& image) {

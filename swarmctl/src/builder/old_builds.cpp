@@ -30,6 +30,29 @@ Result<std::set<std::string>> NeededDigests(Invocation& run) {
   return needed;
 }
 
+// A series is all builds of one image name. Its key is a build's name without the ID, or "" for an
+// image that is not a loaded build.
+std::string SeriesOf(const swarmd::v1::Image& image) {
+  const std::string id = image.loaded() ? BuildIdIn(image.name()) : "";
+  const std::string name = TaggedName(image.name());
+  return id.empty() ? id : name.substr(0, name.size() - id.size());
+}
+
+// Returns the name of each series' newest build. In Docker it would have the tag, and the next
+// `compose up` deploys it.
+std::set<std::string> TaggedBuilds(const swarmd::v1::ListImagesResponse& listed) {
+  std::map<std::string, const swarmd::v1::Image*> newest;
+  for (const swarmd::v1::Image& image : listed.images()) {
+    if (SeriesOf(image).empty() || IsOneOffBuild(image.name())) continue;
+    const swarmd::v1::Image*& known = newest[SeriesOf(image)];
+    if (known == nullptr || ToWallTime(image.named_at()) > ToWallTime(known->named_at()))
+      known = &image;
+  }
+  std::set<std::string> out;
+  for (const auto& [series, image] : newest) out.insert(image->name());
+  return out;
+}
+
 }  // namespace
 
 std::set<std::string> BuildsOf(const pb::ListServicesResponse& services) {
@@ -50,24 +73,18 @@ Status RemoveUnusedBuilds(Invocation& run, const std::set<std::string>& builds) 
   // Nothing to remove: the node keeps no images, so the builds were pushed.
   if (IsLacking(listed.status())) return Status::Ok();
   SWARM_RETURN_IF_ERROR(listed.status());
-  // A series is all builds of one image name. Its key is a build's name without the ID, or "" for
-  // an image that is not a loaded build.
-  const auto series_of = [](const swarmd::v1::Image& image) {
-    const std::string id = image.loaded() ? BuildIdIn(image.name()) : "";
-    const std::string name = TaggedName(image.name());
-    return id.empty() ? id : name.substr(0, name.size() - id.size());
-  };
+  const std::set<std::string> tagged = TaggedBuilds(*listed);
   // Keep builds newer than `builds`: they may belong to a deployment that is still in progress.
   std::map<std::string, WallTime> newest;
   for (const swarmd::v1::Image& image : listed->images()) {
-    if (series_of(image).empty() || !builds.contains(image.digest())) continue;
-    WallTime& time = newest[series_of(image)];
+    if (SeriesOf(image).empty() || !builds.contains(image.digest())) continue;
+    WallTime& time = newest[SeriesOf(image)];
     time = std::max(time, ToWallTime(image.named_at()));
   }
   for (const swarmd::v1::Image& image : listed->images()) {
-    const auto series = newest.find(series_of(image));
+    const auto series = newest.find(SeriesOf(image));
     if (series == newest.end() || ToWallTime(image.named_at()) > series->second ||
-        needed.contains(image.digest())) {
+        needed.contains(image.digest()) || tagged.contains(image.name())) {
       continue;
     }
     SWARM_RETURN_IF_ERROR(RemoveImage(run, image.name(), false).status());
@@ -79,9 +96,11 @@ Status RemoveUnusedBuilds(Invocation& run, const std::set<std::string>& builds) 
 Result<swarmd::v1::RemoveImagesResponse> RemoveAllUnusedBuilds(Invocation& run) {
   swarmd::v1::RemoveImagesResponse out;
   SWARM_ASSIGN_OR_RETURN(const auto listed, ListImages(run));
+  const std::set<std::string> tagged = TaggedBuilds(listed);
   std::map<std::string, std::string> builds;  // digests by name
   for (const swarmd::v1::Image& image : listed.images()) {
-    if (image.loaded() && !BuildIdIn(image.name()).empty()) builds[image.name()] = image.digest();
+    if (!SeriesOf(image).empty() && !tagged.contains(image.name()))
+      builds[image.name()] = image.digest();
   }
   // A worker cannot tell which builds are needed.
   if (builds.empty() || !listed.pins_tags()) return out;

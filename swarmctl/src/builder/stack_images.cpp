@@ -72,6 +72,8 @@ struct ServiceImage {
   // The remaining fields apply only to a new build.
   convert::Build prepared = {};
   bool pushed = false;
+  bool was_deployed = false;              // whether the stored service has an image of this name
+  bool is_one_off = false;                // whether later deployments must not take the build
   bool takes_tag = false;                 // whether a push may use the file's tag
   std::vector<ServiceImage*> bases = {};  // the services named in additional_contexts
   std::set<std::string> platforms = {};   // "" leaves the choice to the builder
@@ -208,6 +210,7 @@ class StackImages::Impl {
       }
       if (wanted.build) service.build = &*wanted.build;
       if (DigestIn(service.image()).empty()) service.name = TaggedName(service.image());
+      service.was_deployed = service.has_same_name() || service.runs_build();
       service.has_platform = !wanted.spec.task().placement().platforms().empty();
       by_key_[key] = &service;
     }
@@ -286,14 +289,29 @@ class StackImages::Impl {
     return Status::Ok();
   }
 
+  Status BuildForOneOff() {
+    for (ServiceImage& service : services_) {
+      service.is_one_off =
+          !IsBuildAskedFor() && service.pull.kind != PullPolicy::kBuild &&
+          (service.was_deployed || NewestBuildOf(service) != nullptr || tags_.Has(service.name));
+    }
+    SWARM_RETURN_IF_ERROR(Build());
+    RemoveUndeployedBuilds();
+    return Status::Ok();
+  }
+
   void RemoveOldBuilds() const { RemoveBuilds(earlier_builds_); }
 
   void RemoveUndeployedBuilds() const {
     std::set<std::string> superseded;
     for (const ServiceImage& service : services_) {
-      const swarmd::v1::Image* last = NewestBuildOf(service);
-      if (service.source == ImageSource::kBuild && !service.pushed && last != nullptr)
+      if (service.source != ImageSource::kBuild || service.pushed) continue;
+      if (const auto* last = NewestBuildOf(service); last != nullptr && !service.is_one_off)
         superseded.insert(last->digest());
+      const auto* one_off = FindLoaded([&service](const swarmd::v1::Image& loaded) {
+        return TaggedName(loaded.name()) == OneOffBuildName(service.name, BuildIdIn(loaded.name()));
+      });
+      if (one_off != nullptr) superseded.insert(one_off->digest());
     }
     for (const ServiceImage& service : services_) superseded.erase(DigestIn(service.image()));
     RemoveBuilds(superseded);
@@ -849,11 +867,13 @@ class StackImages::Impl {
   // Load and Push return the image's name with its digest. `id` is the combined ID of all `ids`.
   Result<std::string> Load(const ServiceImage& service, const std::string& id,
                            const std::vector<std::string>& ids) {
-    const std::string name = BuildName(service.name, id);
-    const std::string build_id = BuildIdIn(name);
+    const std::string build_id = BuildIdIn(BuildName(service.name, id));
     // `compose up` takes the build that was last loaded under the name, so this must be that build.
     const swarmd::v1::Image* last = NewestBuildOf(service);
-    const bool needs_name = last != nullptr ? BuildIdIn(last->name()) != build_id : as_compose_;
+    const bool is_last = last != nullptr && BuildIdIn(last->name()) == build_id;
+    const bool needs_name = !service.is_one_off && (last != nullptr ? !is_last : as_compose_);
+    const std::string name = service.is_one_off && !is_last ? OneOffBuildName(service.name, id)
+                                                            : BuildName(service.name, id);
     std::string& digest = digests_[needs_name ? name : id];
     if (digest.empty() && !needs_name) {
       const auto* known = FindLoaded([&](const swarmd::v1::Image& image) {
@@ -930,6 +950,8 @@ StackImages::~StackImages() = default;
 PlannedBuilds StackImages::Builds() const { return impl_->Builds(); }
 
 Status StackImages::Build() { return impl_->Build(); }
+
+Status StackImages::BuildForOneOff() { return impl_->BuildForOneOff(); }
 
 void StackImages::RemoveOldBuilds() const { impl_->RemoveOldBuilds(); }
 

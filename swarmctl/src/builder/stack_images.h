@@ -46,6 +46,9 @@ class StackImages {
   PlannedBuilds Builds() const;
   // Builds the images, loads or pushes them, and sets them in the specs.
   Status Build();
+  // Like Build, but for one command. As in Compose, that replaces an image for later deployments
+  // only if a build was asked for. Also removes the builds that it supersedes.
+  Status BuildForOneOff();
   // Removes the loaded builds that the stored services used, and earlier builds, unless a rollback
   // needs them. Call it after the deployment.
   void RemoveOldBuilds() const;

@@ -20,12 +20,22 @@ void SetInterruptText(std::string_view text) {
 
 // Ends by the signal itself, because only then does a shell stop the script that runs swarmctl.
 void PrintNoteAndEnd(int number) {
+  // A second signal may reach another thread, and must not end the program before the note.
+  static constinit std::atomic_flag is_ending;
+  if (is_ending.test_and_set()) return;
   [[maybe_unused]] const ssize_t written =
       write(STDERR_FILENO, interrupt_text.data(), interrupt_text_size);
+  signal(number, SIG_DFL);
   raise(number);
 }
 
 }  // namespace
+
+void EndAtNextInterrupt() {
+  struct sigaction action{};
+  action.sa_handler = PrintNoteAndEnd;
+  sigaction(SIGINT, &action, nullptr);
+}
 
 InterruptNote::InterruptNote(const Invocation& run, const std::string& state)
     : text_before_(interrupt_text.data(), interrupt_text_size) {
@@ -34,10 +44,7 @@ InterruptNote::InterruptNote(const Invocation& run, const std::string& state)
             before_.sa_handler != SIG_IGN;
   if (!active_) return;
   Set(state);
-  struct sigaction action{};
-  action.sa_handler = PrintNoteAndEnd;
-  action.sa_flags = static_cast<int>(SA_RESETHAND);
-  sigaction(SIGINT, &action, nullptr);
+  EndAtNextInterrupt();
 }
 
 InterruptNote InterruptNote::ForRestOfCommand(const Invocation& run, const std::string& state) {

@@ -9,6 +9,10 @@
 
 namespace swarm::ctl {
 
+// Makes the next Ctrl-C print the note, if one exists then, and end the program. A signal handler
+// may call this.
+void EndAtNextInterrupt();
+
 // While a note exists, Ctrl-C prints "Interrupted: STATE." and ends the program at once. A note may
 // be created while another exists, and then replaces it for its own lifetime.
 // Threading: the thread of the command.

@@ -93,8 +93,8 @@ std::string WrittenImage(const ComposeContainer& container) {
   const auto written = labels.find(rollout::kImageLabel);
   std::string name = written == labels.end() ? spec.image() : written->second;
   if (const std::string id = BuildIdIn(name); !id.empty()) {
-    // The build's ID follows "-build-", or ":build-" if the tag is "latest".
-    name.resize(name.rfind("build-" + id) - 1);
+    // The build's suffix follows "-", or ":" if the tag is "latest".
+    name.resize(std::min(name.size(), name.find_last_of("-:", name.rfind("build-" + id))));
   }
   return name;
 }

@@ -56,6 +56,23 @@ Result<std::vector<pb::Service>> EndedServices(Invocation& run,
   return WithSteps(std::move(ended), services);
 }
 
+// The leader removes the job of a `run` that has lost its client only after a while. Until then,
+// the job would hold the networks and volumes.
+Status IncludeEndedRuns(Invocation& run, Selection* selection) {
+  std::vector<pb::Service> jobs;
+  for (const pb::Service& service : selection->all) {
+    if (model::Of(service).IsOneOff() &&
+        !std::ranges::contains(selection->services, service.id(), &pb::Service::id))
+      jobs.push_back(service);
+  }
+  if (jobs.empty()) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const auto containers, ListContainers(run.client, jobs));
+  for (const pb::Service& job : jobs) {
+    if (HasEnded(job, containers)) selection->services.push_back(job);
+  }
+  return Status::Ok();
+}
+
 Result<bool> AgreesToRemoval(Invocation& run, const std::vector<pb::Service>& services) {
   SWARM_ASSIGN_OR_RETURN(const auto containers, NamesOfContainers(run, services));
   std::vector<std::string> names;
@@ -131,7 +148,8 @@ bool IsImageOrItsBuild(const std::string& stored, const registry::Reference& wan
   const std::string name = wanted.registry + "/" + wanted.repository;
   if (wanted.tag.empty()) return stored == name + "@" + wanted.digest;
   const std::string tagged = name + ":" + wanted.tag;
-  return stored == tagged || stored == BuildName(tagged, BuildIdIn(stored));
+  return stored == tagged || stored == BuildName(tagged, BuildIdIn(stored)) ||
+         stored == OneOffBuildName(tagged, BuildIdIn(stored));
 }
 
 Status RemoveImagesOf(Invocation& run, const Selection& selection) {
@@ -179,6 +197,7 @@ Status ComposeDown(Invocation& run) {
             "invalid value for --rmi: \"" + Escaped(images) + "\"; use local or all"};
   SWARM_ASSIGN_OR_RETURN(Selection selection, SelectWithSteps(run));
   SWARM_RETURN_IF_ERROR(IncludeOrphans(run, &selection));
+  SWARM_RETURN_IF_ERROR(IncludeEndedRuns(run, &selection));
   SWARM_ASSIGN_OR_RETURN(auto report, ReportContainers(run, selection.services));
   StackParts parts = PartsToRemove(run, selection, std::move(report));
   parts.shared_objects = true;

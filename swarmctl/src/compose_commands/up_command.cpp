@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "cli/interrupt_note.h"
 #include "compose_commands/group.h"
 #include "compose_commands/project_stack.h"
 #include "compose_commands/up_attached.h"
@@ -79,6 +80,14 @@ Result<UpOptions> OptionsOfUp(Invocation& run) {
   return out;
 }
 
+Status BringUpDetached(Invocation& run, convert::Stack stack, const UpOptions& options) {
+  // A wait reports its own state. The note covers the time before the first, and a second Ctrl-C.
+  const InterruptNote note(run,
+                           "a release that has begun continues in the background; `swarmctl "
+                           "compose ps` shows the state");
+  return WithInterruptCode(run, BringUp(run, std::move(stack), options));
+}
+
 Status Up(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const UpOptions options, OptionsOfUp(run));
   SWARM_ASSIGN_OR_RETURN(ProjectStack files, ReadProjectStack(run, run.arguments));
@@ -86,14 +95,14 @@ Status Up(Invocation& run) {
   const bool attaches = !run.flags.Bool("detach") && !options.awaits_health &&
                         options.scope.starts && !run.flags.Bool("dry-run");
   if (attaches) return BringUpAndAttach(run, files, options);
-  return WithInterruptCode(run, BringUp(run, std::move(files.stack), options));
+  return BringUpDetached(run, std::move(files.stack), options);
 }
 
 Status Create(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(UpOptions options, OptionsOfUp(run));
   options.scope.starts = false;
   SWARM_ASSIGN_OR_RETURN(ProjectStack files, ReadProjectStack(run, run.arguments));
-  return WithInterruptCode(run, BringUp(run, std::move(files.stack), options));
+  return BringUpDetached(run, std::move(files.stack), options);
 }
 
 Status Scale(Invocation& run) {
@@ -103,7 +112,7 @@ Status Scale(Invocation& run) {
   options.scope.services.emplace().append_range(options.scope.replicas | std::views::keys);
   options.scope.with_dependencies = !run.flags.Bool("no-deps");
   SWARM_ASSIGN_OR_RETURN(ProjectStack files, ReadProjectStack(run, *options.scope.services));
-  return WithInterruptCode(run, BringUp(run, std::move(files.stack), options));
+  return BringUpDetached(run, std::move(files.stack), options);
 }
 
 FlagSpec NoDepsFlag() {

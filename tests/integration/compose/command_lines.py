@@ -99,7 +99,7 @@ FORMS = {
     "ps": ["ps [-a] --format json {some}", "ps --services [--status running]", "ps [-a] [-q] {some}"],
     "logs": ["logs [--no-log-prefix] --tail 1 db", "logs [-t] {one}"],
     "exec": ["exec [-T] {one} cat /version", "exec db sh -c 'echo row{number} >> /data/rows'"],
-    # Without --build, only our `run` would build, and the sides would have different images from then on.
+    # Without --build, only our `run` would build, and so could run other code than Compose's.
     "run": ["run --rm [--no-deps] --build web sh -c 'echo $GREETING; cat /code; exit {number}'",
             "run --rm [--no-deps] worker cat /version"],
     "start": ["start {some}"],

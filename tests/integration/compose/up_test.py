@@ -186,6 +186,13 @@ class UpTest(Rig):
         self.assertEqual(attached.returncode, 130)
         self.assertEqual(self.running(), {})
         self.assertNotIn("app", self.services())
+        words = self.words("compose", "up", "-d")
+        with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as detached:
+            until(lambda: any(slot.startswith("migrate.") for slot in self.running()))
+            for _ in range(2):
+                detached.send_signal(signal.SIGINT)
+            self.assertRegex(detached.stderr.read(), "Interrupted: .* continues in the background")
+        self.compose("down -t 0")
 
 
 class ImagesTest(Rig):
@@ -199,6 +206,7 @@ class ImagesTest(Rig):
         shutil.copy("/bin/busybox", "app/sh")
         Path("app/Dockerfile").write_text("FROM scratch\nCOPY sh /bin/sh\nCOPY version /\n")
         self.try_builds()
+        self.try_builds_of_run()
         self.compose("down")
         self.try_pulls()
 
@@ -214,6 +222,7 @@ class ImagesTest(Rig):
             Path("app/version").write_text(version)
             before = self.running()
             self.compose("build -q")
+            self.ctl("image", "prune")
             self.assertEqual(self.running(), before)
             self.assert_replaces({"web.1", "worker.1"})
             self.assertEqual(self.inside("worker", "cat /version"), version)
@@ -221,6 +230,18 @@ class ImagesTest(Rig):
         self.assert_replaces({"worker.1"}, "--build worker")
         self.assertEqual(self.inside("worker", "cat /version"), "3")
         self.assert_replaces({"web.1"})
+
+    def try_builds_of_run(self):
+        Path("app/version").write_text("4")
+        self.assertEqual(self.compose("run --rm web sh -c cat</version")[0], "4")
+        self.assert_replaces(set())
+        self.compose("run --rm --build web sh -c :")
+        self.assert_replaces({"web.1", "worker.1"})
+        self.compose("down")
+        self.ctl("image", "prune")
+        self.assertNotIn("run.build-", self.ctl("image", "ls"))
+        self.up("--no-build")
+        self.assertEqual(self.inside("web", "cat /version"), "4")
 
     def publish(self, version):
         Path("app/version").write_text(version)

@@ -184,6 +184,8 @@ TEST_F(BuildsTest, AFolderBecomesAPageOnThreeNodesWithoutARegistry) {
         return !Good(Execute(tags)).contains("sha256-");
       },
       60s));
+  EXPECT_THAT(n1.GoodCtl({"image", "ls"}), HasSubstr("build-"));
+  n1.GoodCtl({"image", "prune", "--all"});
   EXPECT_THAT(n1.GoodCtl({"image", "ls"}), Not(HasSubstr("build-")));
 }
 

@@ -168,6 +168,17 @@ class ComposeRunTest(NamespaceCluster):
             self.assertEqual(client.wait(), 130)
         self.assertEqual(self.services(), before)
 
+    def try_down_after_a_killed_client(self):
+        line = self.line("compose", "run", "--rm", "pool", "/busybox", "sh", "-c", "echo ready; sleep 900")
+        with subprocess.Popen(line, cwd=self.project, stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE) as client:
+            self.assertEqual(client.stdout.readline(), b"ready\n")
+            client.kill()
+        until(lambda: "-run-" not in self.compose("ps", "--all", "--status", "running"))
+        self.compose("down")
+        self.assertNotIn("still in use", self.said)
+        self.assertEqual([name for name in self.services() if "-run-" in name], [])
+
     def test_commands(self):
         self.make_cluster(2)
         self.ctl("image", "load", "-", data=image_archive("box:1", {}))
@@ -175,7 +186,8 @@ class ComposeRunTest(NamespaceCluster):
         shared = [self.try_before_the_first_deployment, self.try_edited_files, self.try_exec, self.try_cp,
                   self.try_interrupts]
         for name, self.connection, steps in [
-                ("near", ["-s", "/run/n2.sock"], [*shared, self.try_flags, self.try_override]),
+                ("near", ["-s", "/run/n2.sock"], [*shared, self.try_flags, self.try_override,
+                                                  self.try_down_after_a_killed_client]),
                 ("far", ["-s", "tcp://10.77.0.1", "--credentials", self.home / "ci"], shared)]:
             self.project = Path(self.home, name)
             for step in steps:

@@ -106,6 +106,9 @@ TEST(BuildCommandTest, SavesAndPushesById) {
 TEST(BuildNamesTest, EachBuildHasATagOfItsOwn) {
   const std::string id = "0123456789ab" + std::string(52, 'c');
   EXPECT_EQ(BuildName("shop:latest", id), "shop:build-0123456789ab");
+  EXPECT_TRUE(IsOneOffBuild(OneOffBuildName("shop:1", id)));
+  EXPECT_FALSE(IsBuildOf(OneOffBuildName("shop:1", id), "shop:1"));
+  EXPECT_FALSE(IsOneOffBuild(BuildName("shop:run", id)));
   EXPECT_EQ(BuildName("r.test:5000/shop:1", id), "r.test:5000/shop:1-build-0123456789ab");
   EXPECT_TRUE(IsBuildOf("docker.io/library/shop:1-build-0123456789ab@sha256:" + id, "shop:1"));
   EXPECT_FALSE(IsBuildOf("shop:1-build-0123456789ab", "shop:latest"));
