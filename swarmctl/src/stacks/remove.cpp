@@ -67,9 +67,22 @@ Status SendRemoveService(Client& client, const pb::Service& service) {
 template <class Kind>
 Result<int> RemovePayloads(Invocation& run, const StackParts& parts) {
   SWARM_ASSIGN_OR_RETURN(const auto all, Kind::List(run.client));
-  int count = 0;
+  // The files cannot create an updated value again, so it is data. Its replaced versions stay too,
+  // because they make a deployment refuse the former values.
+  std::set<std::string> updated;
   for (const auto& object : all) {
-    if (model::StackOf(object) != parts.stack) continue;
+    if (!parts.named_volumes && model::StackOf(object) == parts.stack &&
+        services::IsReplaced(object))
+      updated.insert(services::NameInStack(object));
+  }
+  for (const std::string& name : updated) {
+    run.err += absl::StrCat("Note: ", Kind::kWord, " ", Escaped(name), " stays, because `swarmctl ",
+                            Kind::kWord, " update` gave it its value\n");
+  }
+  int count = static_cast<int>(updated.size());
+  for (const auto& object : all) {
+    if (model::StackOf(object) != parts.stack || updated.contains(services::NameInStack(object)))
+      continue;
     const pb::Annotations& annotations = object.spec().annotations();
     if (parts.declared_payloads && !option::kProjectFile.In(annotations) &&
         !parts.declared_payloads->contains(

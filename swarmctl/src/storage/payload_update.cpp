@@ -11,6 +11,7 @@
 #include "manager/adapter.h"
 #include "manager/releases.h"
 #include "model/service.h"
+#include "model/stack.h"
 #include "output/words.h"
 #include "rollout/objects.h"
 #include "services/admission_warnings.h"
@@ -188,6 +189,8 @@ class PayloadUpdate {
   // the plain name stays too, so that the name remains taken. What cannot be removed now is removed
   // by the next update.
   void RemoveNeedlessVersions() {
+    // A stack's files may still have any of these values, which a deployment must recognize.
+    if (!model::StackOf(current_).empty()) return;
     const auto all = run_.client.Call(pb::Control::kListServices, pb::ListServicesRequest());
     const auto releases = ListReleaseNeeds(run_.client);
     if (!all.ok() || !releases.ok()) return;
