@@ -2,12 +2,17 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "convert/stack.h"
+#include "model/service.h"
 #include "output/words.h"
+#include "rollout/rollback.h"
 #include "stacks/cluster_state.h"
+#include "stacks/mount_locations.h"
+#include "stacks/project_mounts.h"
 #include "stacks/stack_commands.h"
 #include "storage/payload_versions.h"
 
@@ -41,6 +46,15 @@ Result<std::vector<std::string>> ServicesBehind(Client& client, const Selection&
   return behind;
 }
 
+Status Refusal(const std::string& file, const std::string& copy,
+               const std::vector<std::string>& keys) {
+  return {Code::kFailedPrecondition,
+          fmt::format("nothing was restarted, because {} has changed, and a restart would keep "
+                      "the old content of {}\nhint: `swarmctl compose up -d {}` applies the "
+                      "change; `swarmctl service restart` keeps the old content",
+                      Escaped(file), Escaped(copy), Escaped(Join(keys, " ")))};
+}
+
 template <class Kind>
 Status CheckFilesOf(Invocation& run, const Selection& selection) {
   const compose::Sources sources = SourcesOf(run);
@@ -52,11 +66,53 @@ Status CheckFilesOf(Invocation& run, const Selection& selection) {
                            ServicesBehind<Kind>(run.client, selection, name,
                                                 data->empty() ? convert::kEmptyTemplate : *data));
     if (behind.empty()) continue;
-    return {Code::kFailedPrecondition,
-            fmt::format("nothing was restarted, because {} has changed, and a restart would keep "
-                        "the old content of {} {}\nhint: `swarmctl compose up -d {}` applies the "
-                        "change; `swarmctl service restart` keeps the old content",
-                        Escaped(path), Kind::kWord, Escaped(name), Escaped(Join(behind, " ")))};
+    return Refusal(path, fmt::format("{} {}", Kind::kWord, name), behind);
+  }
+  return Status::Ok();
+}
+
+bool HasCopiedMount(const pb::Service& service) {
+  return std::ranges::any_of(LabelledLocations(service.spec()), [](const auto& one) {
+    return one.second.is_copy() || one.second.kind == MountLocation::Kind::kCopiedVolume;
+  });
+}
+
+// `wanted` is the specification that a deployment would write.
+Status CheckCopiesOf(const pb::Service& service, const pb::ServiceSpec& wanted,
+                     const MountFacts& facts) {
+  if (!facts.copies) return Status::Ok();
+  const auto content_of = [&facts](const std::string& copy) {
+    const auto known = facts.copies->find(rollout::DigestIn(copy));
+    return known == facts.copies->end() ? std::string() : known->second;
+  };
+  auto stored = model::Of(service).MembersOf(option::kCopy);
+  for (const auto& [target, copy] : model::Of(wanted).MembersOf(option::kCopy)) {
+    const std::string content = content_of(stored[target]);
+    if (!content.empty() && content != content_of(copy))
+      return Refusal("a mounted file", target, {ServiceKey(service)});
+  }
+  return Status::Ok();
+}
+
+Status CheckCopiedMounts(Invocation& run, const Selection& selection) {
+  if (std::ranges::none_of(selection.services, HasCopiedMount)) return Status::Ok();
+  auto stack = convert::ToStack(*selection.project, SourcesOf(run));
+  // Files that cannot be deployed must not prevent a restart.
+  if (!stack.ok()) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, *stack));
+  (void)PlaceMounts(facts, &*stack);
+  for (const auto& [key, wanted] : stack->services) {
+    const auto service = std::ranges::find(selection.services, wanted.spec.annotations().name(),
+                                           &NameOf<pb::Service>);
+    if (service != selection.services.end())
+      SWARM_RETURN_IF_ERROR(CheckCopiesOf(*service, wanted.spec, facts));
+  }
+  // Nodes that cannot mount copies get the files as secrets.
+  for (const auto& [path, file] : stack->secrets) {
+    if (option::kProjectFile.TextIn(file.labels) == nullptr) continue;
+    SWARM_ASSIGN_OR_RETURN(const auto behind,
+                           ServicesBehind<Secrets>(run.client, selection, file.name, file.data));
+    if (!behind.empty()) return Refusal(path, "its mount", behind);
   }
   return Status::Ok();
 }
@@ -66,7 +122,8 @@ Status CheckFilesOf(Invocation& run, const Selection& selection) {
 Status CheckNoFileIsRenewed(Invocation& run, const Selection& selection) {
   if (!selection.project) return Status::Ok();
   SWARM_RETURN_IF_ERROR(CheckFilesOf<Secrets>(run, selection));
-  return CheckFilesOf<Configs>(run, selection);
+  SWARM_RETURN_IF_ERROR(CheckFilesOf<Configs>(run, selection));
+  return CheckCopiedMounts(run, selection);
 }
 
 }  // namespace swarm::ctl

@@ -1,5 +1,5 @@
-// Compose mounts the `file` of a secret or config, so a restart reads it anew. A cluster has a
-// copy, which only a deployment renews.
+// Compose mounts the project's files, secrets and configs, so a restart reads them anew. A cluster
+// has a copy, which only a deployment renews.
 #pragma once
 
 #include "cli/command.h"

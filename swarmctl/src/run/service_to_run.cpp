@@ -1,13 +1,17 @@
 #include "run/service_to_run.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <ranges>
 #include <utility>
 
 #include "builder/stack_images.h"
 #include "cli/errors.h"
+#include "compose/paths.h"
 #include "manager/resolve.h"
 #include "model/service.h"
+#include "output/words.h"
 #include "registry/pinning.h"
 #include "run/dependencies.h"
 #include "stacks/apply.h"
@@ -16,6 +20,7 @@
 #include "stacks/mount_facts.h"
 #include "stacks/plan.h"
 #include "stacks/progress_output.h"
+#include "stacks/project_files.h"
 #include "stacks/project_label.h"
 #include "stacks/project_mounts.h"
 #include "stacks/scope.h"
@@ -122,6 +127,7 @@ class RunPreparation {
       for (const std::string& choice : mounts_.choices) run_.err += Escaped(choice) + "\n";
     }
     NoteSharedFiles();
+    NoteWritableCopies();
     SWARM_RETURN_IF_ERROR(LabelProjectNode(run_, facts, stored_, &stack_));
     KeepOnly(key_, &stack_);
     return Status::Ok();
@@ -139,6 +145,28 @@ class RunPreparation {
       run_.err += "Note: the running tasks see the changed files of " + Escaped(delivery.path) +
                   " until the command ends\n";
     }
+  }
+
+  // Under Compose, the files that a command generates appear in the project's folder.
+  void NoteWritableCopies() {
+    const model::Service service = model::Of(wanted().spec);
+    std::vector<std::string> commands;
+    for (const model::Mount& mount : service.Mounts()) {
+      const auto copy =
+          std::ranges::find(mounts_.deliveries, mount.source(), &PlannedDelivery::volume);
+      if (!mount.writable() || copy == mounts_.deliveries.end()) continue;
+      const std::string& part = mount.spec().volume_options().subpath();
+      const std::string path = copy->is_file || part.empty() ? copy->path : copy->path + "/" + part;
+      const bool is_file =
+          KindOfSource(compose::JoinPath(stack_.folder, path)) == SourceKind::kFile;
+      commands.push_back(absl::StrCat("`swarmctl cp ", wanted().spec.annotations().name(), ":",
+                                      mount.target(), is_file ? " " : "/. ", path, "`"));
+    }
+    if (commands.empty()) return;
+    run_.err +=
+        "Note: files that the command writes stay in the cluster; while the service runs, "
+        "fetch them with " +
+        Escaped(Join(commands, " and ")) + "\n";
   }
 
   // The job has the image of the deployed service if both name the same tag. Any other image must

@@ -55,6 +55,40 @@ class StoredValuesTest(NamespaceCluster):
         self.ctl("service", "rm", "alone")
         self.ctl("secret", "rm", "key")
         self.assertEqual(self.ctl("secret", "ls", "-q"), "")
+        self.try_copied_mounts()
+        self.try_removal_after_update()
+
+    def try_copied_mounts(self):
+        web = {"image": "box:1", "command": ["sh", "-c", "exec sleep 999"], "stop_grace_period": "0s",
+               "restart": "always", "deploy": {"update_config": {"monitor": "1ms"}}, "secrets": ["own"],
+               "volumes": ["./conf:/conf:ro", "./src:/src"]}
+        project = {"name": "shop", "services": {"web": web}, "secrets": {"own": {"file": "own"}}}
+        Path("compose.yaml").write_text(json.dumps(project))
+        Path("src").mkdir()
+        for name in "own", "conf", "src/code":
+            Path(name).write_text("old")
+        self.deploy(*self.ci)
+        for name in "conf", "src/code":
+            Path(name).write_text("new")
+            done = self.attempt(*self.ci, "compose", "restart", "web")
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn("compose up -d web", done.stderr.decode())
+            Path(name).write_text("old")
+        self.ctl(*self.ci, "compose", "restart", "web")
+        done = self.attempt(*self.ci, "run", "web", "--", "sh", "-c", "echo made > /src/made")
+        self.assertEqual(done.stderr.decode().count("`swarmctl cp shop_web:/src/. ./src`"), 1, done.stderr)
+        self.ctl(*self.ci, "cp", "shop_web:/src/.", "./src")
+        self.assertEqual(Path("src/made").read_text(), "made\n")
+
+    def try_removal_after_update(self):
+        self.ctl("secret", "update", "shop_own", data=b"fresh")
+        versions = sorted(self.ctl("secret", "ls", "-q").split())
+        for removal in ("compose", "down"), ("stack", "rm", "shop"):
+            self.ctl(*removal)
+            self.assertEqual(sorted(self.ctl("secret", "ls", "-q").split()), versions)
+            self.assertIn("has replaced", self.deploy(*self.ci, code=255))
+        self.ctl("compose", "down", "-v")
+        self.assertEqual(self.ctl("secret", "ls", "-q"), "")
 
     def try_lacking_variable(self):
         Path(".env").write_text("PASSWORD=hunter2\n")
