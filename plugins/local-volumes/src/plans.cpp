@@ -108,6 +108,14 @@ Status CheckUnused(const Copy& copy, const std::vector<TaskPtr>& tasks, const st
 }
 constexpr char kScaleHint[] = "remove the service or scale it to 0, and wait for its tasks to stop";
 
+Status CheckNoStoppedUser(const Reader& store, const Copy& copy) {
+  const std::vector<std::string> stopped = ServiceUsers(store).StoppedOf(copy);
+  if (stopped.empty()) return Status::Ok();
+  return Refused(Describe(copy) + " is in use by service " + stopped.front() +
+                 ", which is stopped\nhint: remove the service first, with `swarmctl service rm " +
+                 stopped.front() + "`");
+}
+
 Status CheckUnlocked(const Reader& store, const std::string& name) {
   Copies locked = FindCopies(store, Locked(name));
   std::erase_if(locked, [](const Copy& copy) { return copy.operation().empty(); });
@@ -333,6 +341,7 @@ Result<Plan> BeginRemove(Transaction& tx, const api::LocalVolumeRequest& request
   if (const std::string why = WhyUnreachable(tx, copy); !why.empty()) {
     return Cannot("remove", copy, why + "\nhint: " + CommandFor("forget", copy) + " abandons it");
   }
+  SWARM_RETURN_IF_ERROR(CheckNoStoppedUser(tx, copy));
   SWARM_RETURN_IF_ERROR(CheckUnused(copy, UsersOf(tx, copy), kScaleHint));
   SWARM_RETURN_IF_ERROR(CheckUnused(copy, WaitingUsers(tx, copy), kScaleHint));
   return Lock(tx, {.sources = {copy}}, "removed");
@@ -349,6 +358,9 @@ Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request, Wal
   // A folder can be given up at any time, since it may be shared by means that we do not know.
   if (copy.volume().kind() != NodeVolume::FOLDER) {
     SWARM_RETURN_IF_ERROR(CheckUnused(copy, users, kScaleHint));
+    // Data that a service could not reach must be given up before it can start elsewhere.
+    if (StateOfNode(tx, copy.node_id()) < Copy::DRAINED && !IsLost(tx, copy))
+      SWARM_RETURN_IF_ERROR(CheckNoStoppedUser(tx, copy));
   }
   if (auto spare = SpareCopy(tx, copy); spare && RankOf(copy) == Rank::kService) {
     *spare->mutable_claims() = copy.claims();

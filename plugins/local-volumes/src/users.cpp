@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "automation/successor.h"
+#include "claims.h"
 #include "constraint/constraint.h"
 #include "model/option_check.h"
 #include "service/releases.h"
@@ -329,6 +330,21 @@ std::map<std::string, ServicePtr> ServiceUsers::Of(const Copy& copy) const {
           (copy.volume().has_slot() || copy.has_expires_at()) && at->second->id().empty();
       if (was_its || WouldUse(store_, task, copy)) out[claim.service()] = at->second;
     }
+  }
+  return out;
+}
+
+std::vector<std::string> ServiceUsers::StoppedOf(const Copy& copy) const {
+  std::vector<std::string> out;
+  if (!IsCurrent(copy) || copy.state() == Copy::MISSING) return out;
+  for (const auto& [name, service] : Of(copy)) {
+    if (!model::Of(*service).IsStopped()) continue;
+    const auto is_its = [&name](const Copy& one) { return IsClaimedBy(one, name); };
+    // A service that has no copy yet may start on any of them.
+    if (is_its(copy) ||
+        (std::ranges::contains(MountsOf(service), NameOf(copy), &VolumeMount::name) &&
+         std::ranges::none_of(RankedCopies(store_, NameOf(copy)), is_its)))
+      out.push_back(name);
   }
   return out;
 }

@@ -116,6 +116,8 @@ class ServiceUsers {
   static ServiceUsers OfKeptVersions(const Reader& store);
   // Returns the services that use the copy, by name.
   std::map<std::string, ServicePtr> Of(const Copy& copy) const;
+  // Returns the names of the stopped services that will need the copy's data when they start.
+  std::vector<std::string> StoppedOf(const Copy& copy) const;
 
  private:
   ServiceUsers(const Reader& store, const std::vector<ServicePtr>& services);

@@ -81,6 +81,7 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
       if (copy.node_state() < Copy::DOWN) tasks.insert(SlotName(*task));
     }
     for (const TaskPtr& task : WaitingUsers(store, copy)) tasks.insert(SlotName(*task));
+    for (const std::string& name : services.StoppedOf(copy)) tasks.insert(name + " (stopped)");
     for (const std::string& name : tasks) {
       if (copy.tasks_size() < kMaxListedUsers) copy.add_tasks(name);
     }

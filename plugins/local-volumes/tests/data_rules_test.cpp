@@ -737,6 +737,10 @@ TEST_F(DataRulesTest, TheVolumeOfARemovedSlotIsKeptForSevenDays) {
   volume.mutable_slot()->set_service_id("db");
   volume.mutable_slot()->set_number(1);
   Report("n1", {volume});
+  Update("db", WithLabel("swarm.stopped", "true"));
+  Report("n1", {volume});
+  EXPECT_FALSE(HasExpired(*world_.view(), "n1", volume, WallTime(std::chrono::hours(1000))));
+  EXPECT_THAT(Call(BeginRemove, "db.1.data"), HasSubstr("which is stopped"));
   world_.RemoveService("db");
   AdvanceTime();
   for (const char* node : {"n1", "n2"}) Report(node, {volume});

@@ -148,6 +148,24 @@ TEST_F(LocalVolumesTest, ReplacingOrForgettingACopyShutsDownItsUnreachableTask) 
   EXPECT_THAT(Places("cache"), testing::ElementsAre(kElsewhere));
 }
 
+TEST_F(LocalVolumesTest, AStoppedServiceKeepsItsVolumeUnlessTheDataIsLost) {
+  AddOnN1("db", {"data"});
+  for (const char* node : {"n1", "n3"}) Report(node, {Listed("data")});
+  Update("db", WithLabel("swarm.stopped", "true"));
+  const auto refusal = HasSubstr("in use by service db, which is stopped");
+  EXPECT_THAT(Call(BeginRemove, "data", "n1"), refusal);
+  EXPECT_THAT(Call(ForgetNow, "data", "n1"), refusal);
+  EXPECT_THAT(ListVolumes(*world_.view(), {}, {}).at(0).volumes(0).tasks(),
+              testing::ElementsAre("db (stopped)"));
+  EXPECT_EQ(Call(BeginRemove, "data", "n3"), "") << "this copy is not the service's";
+
+  EXPECT_EQ(Move("data", "n2"), "");
+  EXPECT_THAT(Call(BeginRemove, "data", "n2"), refusal);
+  EXPECT_EQ(Call(BeginRemove, "data", "n1"), "") << "this copy is only retained";
+  SetState("n2", pb::NodeStatus::DOWN);
+  EXPECT_EQ(Call(ForgetNow, "data", "n2"), "");
+}
+
 TEST_F(LocalVolumesTest, AnImportReplacesALostCopyEvenIfItsNodeReturns) {
   AddOnN1("db", {"data"});
   EXPECT_THAT(Import("data"), HasSubstr("in use by task db.1"));
