@@ -13,6 +13,7 @@
 #include "compose_commands/selection.h"
 #include "convert/stack.h"
 #include "model/service.h"
+#include "run/stopped_copy.h"
 #include "stacks/cluster_state.h"
 #include "streams/copy_command.h"
 #include "streams/exec_command.h"
@@ -83,8 +84,6 @@ Status RunComposeCopy(Invocation& run) {
   const std::string& key = request.remote().task;
   SWARM_ASSIGN_OR_RETURN(const Selection selection, SelectServices(run, {key}));
   const WithRuns with_runs = run.flags.Bool("all") ? WithRuns::kAlways : WithRuns::kNever;
-  SWARM_ASSIGN_OR_RETURN(auto tasks, ContainersToEnter(run, selection, key, with_runs));
-  if (!request.is_upload()) tasks.resize(1);
   const auto report = [&](const pb::Task& task, bool is_done) {
     const std::string name = ContainerName(task);
     const auto shown = [&name](const CopyArgument& end) {
@@ -93,8 +92,14 @@ Status RunComposeCopy(Invocation& run) {
     PrintProgress(run, name, is_done ? "Copied" : "Copying",
                   shown(request.source) + " to " + shown(request.destination));
   };
-  if (!run.flags.Bool("dry-run")) return CopyFiles(run, request, tasks, report);
-  for (const pb::Task& task : tasks) report(task, false);
+  auto tasks = ContainersToEnter(run, selection, key, with_runs);
+  if (tasks.status().code() == Code::kFailedPrecondition && !selection.services.empty() &&
+      model::Of(selection.services.front()).IsStopped())
+    return CopyFilesOfStopped(run, request, selection.services.front(), report);
+  SWARM_RETURN_IF_ERROR(tasks.status());
+  if (!request.is_upload()) tasks->resize(1);
+  if (!run.flags.Bool("dry-run")) return CopyFiles(run, request, *tasks, report);
+  for (const pb::Task& task : *tasks) report(task, false);
   return Status::Ok();
 }
 

@@ -13,7 +13,10 @@
 #include <utility>
 
 #include "cli/registration.h"
+#include "model/service.h"
 #include "output/meter.h"
+#include "run/stopped_copy.h"
+#include "stacks/short_names.h"
 #include "streams/tar_files.h"
 #include "streams/task_call.h"
 #include "streams/task_choice.h"
@@ -271,9 +274,15 @@ std::string StateAfterInterrupt(const CopyRequest& request, std::size_t done, st
 
 Status RunCopy(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const CopyRequest request, CopyRequestOf(run));
-  SWARM_ASSIGN_OR_RETURN(auto tasks, FindTasksToEnter(run, request.remote().task));
-  if (!request.is_upload() || !run.flags.Bool("all")) tasks.resize(1);
-  return CopyFiles(run, request, tasks);
+  auto tasks = FindTasksToEnter(run, request.remote().task);
+  if (tasks.status().code() == Code::kFailedPrecondition) {
+    const auto service = FindNamedService(run, request.remote().task, Purpose::kChange);
+    if (service.ok() && model::Of(*service).IsStopped())
+      return CopyFilesOfStopped(run, request, *service);
+  }
+  SWARM_RETURN_IF_ERROR(tasks.status());
+  if (!request.is_upload() || !run.flags.Bool("all")) tasks->resize(1);
+  return CopyFiles(run, request, *tasks);
 }
 
 Command CopyCommand() {

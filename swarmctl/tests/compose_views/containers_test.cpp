@@ -151,6 +151,18 @@ TEST_F(ComposeViewsTest, ImagesAndPortsAreThoseOfTheContainers) {
   EXPECT_THAT(Compose("port db 80").err, HasSubstr("service \"db\" is not running"));
 }
 
+TEST_F(ComposeViewsTest, CopyReachesOnlyTheLastingMountsOfAStoppedService) {
+  services_.mutable_services(1)->mutable_spec()->MergeFrom(Make<pb::ServiceSpec>(R"(
+      annotations { labels { key: "swarm.stopped" value: "true" } }
+      task { container { mounts { type: VOLUME source: "data" target: "/data" }
+                         mounts { type: TMPFS target: "/data/tmp" } } })"));
+  for (const std::string path : {"/etc/x", "/database", "/data/../x", "/data/tmp/x"}) {
+    const std::string error = Compose("cp db:" + path + " .").err;
+    EXPECT_THAT(error, HasSubstr("is in no named volume or bind mount")) << path;
+    EXPECT_THAT(error, HasSubstr("`swarmctl service start shop_db")) << path;
+  }
+}
+
 TEST_F(ComposeViewsTest, TopGoesOnAfterANodeThatCannotAnswer) {
   AddTask("d", "db", 1, pb::RUNNING);
   AddTask("w", "web", 2, pb::RUNNING);
