@@ -300,6 +300,16 @@ TEST_F(LocalVolumesTest, ServicesShowTheLeadersNotices) {
   EXPECT_EQ(Run({"service", "scale", "db=2"}).err, "");
 }
 
+TEST_F(LocalVolumesTest, AChangeOfAStoppedServiceSaysThatNothingRuns) {
+  const std::string service = R"(service { id: "s" spec { replicated {} task { container {} }
+      annotations { name: "db" labels { key: "swarm.stopped" value: "true" } } } })";
+  Answer("GetService", Make<pb::GetServiceResponse>(service));
+  Answer("UpdateService", Make<pb::UpdateServiceResponse>(service));
+  const auto note = HasSubstr("is stopped, and runs nothing until `swarmctl service start db");
+  EXPECT_THAT(Run({"service", "scale", "db=2"}).err, note);
+  EXPECT_THAT(Run({"service", "update", "--force", "db"}).err, note);
+}
+
 TEST_F(LocalVolumesTest, BasicCommandsWorkIfTheLeaderLacksLocalVolumes) {
   Transfer("ListLocalVolumes", {}, {Code::kUnimplemented, "unknown service"});
   const Outcome listed = Run({"volume", "ls"});

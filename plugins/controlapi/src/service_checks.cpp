@@ -19,9 +19,14 @@ namespace {
 constexpr const char* kInternalLabel = "com.docker.swarm.internal";
 
 Status Conflict(const pb::PortConfig& port, const pb::Service& other, std::string_view as) {
+  const std::string stopped =
+      model::Of(other).IsStopped()
+          ? "; that service is stopped but keeps its ports; free them with `swarmctl service rm " +
+                other.spec().annotations().name() + "`"
+          : "";
   return Invalid("port '" + std::to_string(port.published_port()) +
                      "' is already in use by service '" + other.spec().annotations().name() +
-                     "' (" + other.id() + ") as " + std::string(as) + " port",
+                     "' (" + other.id() + ") as " + std::string(as) + " port" + stopped,
                  Cause::kInUse);
 }
 

@@ -252,6 +252,14 @@ TEST_F(AdmissionTest, ARollbackIsRefusedIfThePreviousSpecCanNoLongerRun) {
   port.set_published_port(8080);
   Put(other);
   EXPECT_TRUE(roll_back_to(other.spec()).contains("'8080' is already in use by service 'other'"));
+
+  other.set_id("idle-id");
+  other.mutable_spec()->mutable_annotations()->set_name("idle");
+  port.set_published_port(8081);
+  const pb::ServiceSpec with_its_port = other.spec();
+  (*other.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.stopped"] = "true";
+  Put(other);
+  EXPECT_TRUE(roll_back_to(with_its_port).contains("is stopped but keeps its ports"));
 }
 
 TEST_F(AdmissionTest, PluginsAreToldTheCaller) {

@@ -139,9 +139,18 @@ Status Apply(Invocation& run, ServiceVerb verb, pb::ServiceSpec* spec) {
   return status.ok() ? Logins(run).Apply(spec) : status;
 }
 
+void NoteIfStopped(Invocation& run, const pb::Service& service) {
+  if (!model::Of(service).IsStopped()) return;
+  const std::string name = Escaped(service.spec().annotations().name());
+  run.err += "Note: service " + name +
+             " is stopped, and runs nothing until `swarmctl service start " + name +
+             ConnectionFlags(run.flags) + "`\n";
+}
+
 // Prints the id, which scripts read, before anything takes time. `before`: null for a new service.
 Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::Service* before) {
   run.out += service.id() + "\n";
+  NoteIfStopped(run, service);
   for (const domains::Route& route : domains::RoutesOf(service.spec())) {
     run.err += "service " + Escaped(service.spec().annotations().name()) + " has the address " +
                domains::UrlOf(route) + "\n";
@@ -341,6 +350,7 @@ Status UpdateAll(Invocation& run, const std::vector<pb::UpdateServiceRequest>& r
     SWARM_ASSIGN_OR_RETURN(const auto response,
                            run.client.Call(pb::Control::kUpdateService, request));
     ShowAdmissionWarnings(run, response);
+    NoteIfStopped(run, response.service());
     written.push_back(response.service());
     run.out += response.service().id() + "\n";
   }

@@ -122,6 +122,7 @@ class Planner {
   }
 
   Plan Make() && {
+    plan_.as_compose = stack_.as_compose;
     networks_.PlanNetworks();
     for (const auto& [key, file] : stack_.secrets) secrets_.Add(key, file, &plan_.secrets);
     for (const auto& [key, file] : stack_.configs) configs_.Add(key, file, &plan_.configs);

@@ -214,7 +214,10 @@ Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan,
   const std::size_t count = plan->errors.size();
   if (count == 0) return Status::Ok();
   for (std::size_t i = 0; i < std::min(count, kMostErrors); ++i) {
-    run.Complain({Code::kInvalidArgument, EscapedButForHint(plan->errors[i])});
+    std::string error = plan->errors[i];
+    // The leader and the planner name the flag of `stack deploy`.
+    if (plan->as_compose) absl::StrReplaceAll({{" --prune", " --remove-orphans"}}, &error);
+    run.Complain({Code::kInvalidArgument, EscapedButForHint(error)});
   }
   return {Code::kInvalidArgument,
           absl::StrCat("stack ", Escaped(stack), " was not changed",

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "domains/label.h"
+#include "model/service.h"
 #include "rollout/plan.h"
 
 namespace swarm::rollout {
@@ -144,6 +145,15 @@ void CheckHandOvers(ServicePlan* plan) {
   }
 }
 
+std::string HowToGetPort(const pb::Service& holder, const ServicePlan& plan) {
+  if (std::ranges::contains(plan.bystanders, &holder))
+    return ", which is not in these files; add --prune to remove it";
+  if (!model::Of(holder).IsStopped()) return "; choose another port";
+  return absl::StrCat(
+      ", which is stopped but keeps its ports; free them with `swarmctl service rm ",
+      NameOf(holder), "`, or choose another port");
+}
+
 }  // namespace
 
 void PlanPorts(const Services& all, ServicePlan* plan) {
@@ -171,12 +181,9 @@ void PlanPorts(const Services& all, ServicePlan* plan) {
         } else if (steps.contains(holder.service) && !holder.assigned) {
           step.needs.push_back({steps.at(holder.service), false, true});
         } else {
-          plan->errors.push_back(
-              absl::StrCat(step.where, ": port ", port.published_port(),
-                           " is already in use by service ", NameOf(*holder.service),
-                           std::ranges::contains(plan->bystanders, holder.service)
-                               ? ", which is not in these files; add --prune to remove it"
-                               : "; choose another port"));
+          plan->errors.push_back(absl::StrCat(
+              step.where, ": port ", port.published_port(), " is already in use by service ",
+              NameOf(*holder.service), HowToGetPort(*holder.service, *plan)));
         }
         step.taken_ports.insert(port.published_port());
       }

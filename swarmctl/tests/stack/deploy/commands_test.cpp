@@ -442,6 +442,13 @@ TEST_F(StackCommandTest, ADeploymentWaitsForTenMinutesByDefault) {
   EXPECT_EQ(std::chrono::floor<std::chrono::minutes>(steady_.time_since_epoch()).count(), 10);
 }
 
+TEST_F(StackCommandTest, ComposeNamesItsOwnFlagForARenamedService) {
+  Deploy("services: {a: {image: i, ports: ['1:80']}}");
+  files_["/c.yaml"] = "services: {b: {image: i, ports: ['1:80']}}";
+  EXPECT_THAT(Run({"compose", "-p", "s", "-f", "/c.yaml", "up", "-d"}).err,
+              HasSubstr("add --remove-orphans to remove it"));
+}
+
 TEST_F(StackCommandTest, OnlyAServiceThatWasDeletedFromItsFileIsRemoved) {
   Answer("RemoveService", pb::RemoveServiceResponse());
   files_["/debug.yaml"] = "services: {debug: {image: i}}";

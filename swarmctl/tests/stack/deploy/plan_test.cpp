@@ -542,6 +542,16 @@ TEST_F(PlanTest, APortGoesToAnotherServiceOnlyAfterItIsFree) {
       ElementsAre(HasSubstr("deploy once without that port")));
 }
 
+TEST_F(PlanTest, AStoppedServiceKeepsItsPort) {
+  const std::string file = "services: {a: {image: i, ports: ['1:80']}}";
+  Store(file);
+  pb::ServiceSpec& stored = *state_.services.mutable_services(0)->mutable_spec();
+  (*stored.mutable_annotations()->mutable_labels())["swarm.stopped"] = "true";
+  EXPECT_THAT(PlanFor(file, false, "other").errors,
+              ElementsAre(HasSubstr("stopped but keeps its ports; free them with `swarmctl "
+                                    "service rm s_a`")));
+}
+
 TEST_F(PlanTest, ADomainGoesToAnotherServiceOnlyAfterItIsFree) {
   const auto on = [](const std::string& name, const std::string& domains) {
     return name + ": {image: i, deploy: {labels: {swarm.domain: '" + domains + "'}}}, ";
