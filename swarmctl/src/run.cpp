@@ -186,7 +186,8 @@ class Session {
   // A blank argument is mostly a script's variable that is not set. As a prefix or a filter, it
   // would match every object. Only the words of a container's command are no names.
   Status CheckNames(const Flags& flags) const {
-    const std::size_t names = flags.Given("image") ? 0 : path_.back()->words_before_command;
+    const std::size_t names =
+        flags.Given("image") ? 0 : std::max(path_.back()->words_before_command, 1UZ);
     for (std::size_t i = 0; i < std::min(names, arguments_.size()); ++i) {
       SWARM_RETURN_IF_ERROR(CheckNotBlank("argument " + std::to_string(i + 1), arguments_[i]));
     }

@@ -67,6 +67,8 @@ TEST(OneModelTest, OnlyTheModelAndTheCodecKnowTheKeysOfLabels) {
        {"lib/model/service/", "lib/model/conditions/",
         // The SDK has released these names, and cannot use the model.
         "core/include/swarm/placement.h", "sdk/kit/",
+        // This plugin is an example for authors, so it uses only the SDK.
+        "plugins/notify/src/message.cpp",
         // This kind of stored record has the name of a label.
         "plugins/schedules/src/record."},
        {R"(return labels.contains("swarm.schedule");)", "labels.find(access::kStackLabel);",

@@ -674,7 +674,8 @@ TEST_P(TwoTeamsTest, AcceptedCallsChangeNothingForTheOtherTeam) {
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
     if (RuleFor(method.name).value_or(Rule()).min_role != Role::kDeployer) continue;
     const std::string& name = method.short_name;
-    methods.insert(methods.end(), name == "CreateService" || name == "UpdateService" ? 9 : 1, name);
+    const bool writes_spec = name == "CreateService" || name == "UpdateService";
+    methods.insert(methods.end(), writes_spec ? 12 : 1, name);
   }
   std::map<std::string, int> accepted;
   int total = 0;

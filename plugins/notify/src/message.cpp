@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "kit/text.h"
-#include "model/service.h"
 
 namespace swarm::notify {
 namespace {
@@ -48,7 +47,7 @@ std::string RecoveryText(const View& view, const std::string& key, const std::st
     const auto service = view.Get<pb::Service>(parts[1]);
     if (!service) return "was removed";
     const pb::ServiceSpec& spec = service->spec();
-    if (model::Of(spec).IsStopped()) return "was stopped";
+    if (spec.annotations().labels().contains("swarm.stopped")) return "was stopped";
     if (spec.has_replicated() && spec.replicated().replicas() == 0) return "was scaled to 0";
   }
   const bool of_node = parts[0] == "node" || parts[0] == "certificate";
