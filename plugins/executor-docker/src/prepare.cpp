@@ -12,12 +12,19 @@
 #include "model/service.h"
 #include "names.h"
 #include "registry/reference.h"
+#include "service/image_renewal.h"
 #include "swarm/times.h"
 #include "volumes/staged_volumes.h"
 #include "volumes/step_volumes.h"
 
 namespace swarm::executor_docker {
 namespace {
+
+// Whether the task's user waits for a pull, so that an older image must not pass for its result.
+bool InsistsOnPull(const model::Workload& task) {
+  const auto renewal = services::RenewalOf(task);
+  return task.IsOneOff() && renewal && renewal->origin == services::ImageOrigin::kRegistry;
+}
 
 // An engine with much to do makes a container slowly.
 constexpr int kSlowCalls = 5;
@@ -140,6 +147,7 @@ Async<StepResult> Core::Create(Handle& handle) {
   if (pulled.code() == Code::kUnavailable) co_return StepResult::Retry(pulled);
   handle.image.is_pulled = pulled.ok();
   if (!pulled.ok()) {
+    if (InsistsOnPull(model::Of(*handle.task))) co_return StepResult::Failed(pulled);
     if (known) {
       const bool has_own = co_await HasImage(image);
       if (!has_own) co_return co_await CreateFromCluster(handle, known->id, pulled);

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "controller_fixture.h"
+#include "model/service.h"
 #include "registry/node_settings.h"
 #include "swarm/progress.h"
 
@@ -97,6 +98,25 @@ TEST_F(ClusterImagesTest, TheClustersPulledImageServesOnlyIfRegistryAndEngineLac
   const std::string digits(64, 'a');
   EXPECT_EQ(Prepare("t4", "app:1@sha256:" + digits), Status::Ok());
   EXPECT_EQ(engine().OfTask("t4")->body["Image"], "app:sha256-" + digits);
+}
+
+TEST_F(ClusterImagesTest, AJobThatAsksForAPullDoesNotFallBackOnTheEnginesImage) {
+  engine().images.insert("app:1");
+  engine().registry.clear();
+  const auto prepare = [this](const std::string& id, const std::string& renewal) {
+    Controller& controller = Control(TaskOf(id, "forever", [&](pb::Task& task) {
+      task.mutable_spec()->mutable_container()->set_image("app:1");
+      task.mutable_job_iteration();
+      auto& labels = *task.mutable_service_annotations()->mutable_labels();
+      option::kRunOf.Set(&labels, "web");
+      option::kImageRenewal.Set(&labels, renewal);
+    }));
+    return Run(controller, &Controller::Prepare).status;
+  };
+  EXPECT_FALSE(prepare("t1", "registry 1").ok());
+  EXPECT_EQ(Calls("POST /images/create"), 1);
+  EXPECT_EQ(Calls("POST /containers/create"), 0);
+  EXPECT_EQ(prepare("t2", "node 1"), Status::Ok());
 }
 
 TEST_F(ClusterImagesTest, APinnedTagIsNotPulledAgain) {

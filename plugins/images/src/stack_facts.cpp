@@ -69,12 +69,14 @@ void ReplyWithStackFacts(const FactSources& sources, const api::ListImagesReques
   all->facts().set_stack(request.stack());
   for (const auto& service : *services) {
     const model::Service meaning = model::Of(*service);
-    if (meaning.deployed_stack() != request.stack()) continue;
+    // The job of `compose pull` stands in for a service that may not be deployed.
+    const bool is_asked = std::ranges::contains(request.look_up(), meaning.name());
+    if ((is_asked ? meaning.stack() : meaning.deployed_stack()) != request.stack()) continue;
     api::StackImageFacts::Service& out = (*all->facts().mutable_services())[meaning.name()];
     out.set_has_data(sources.data.HasData(service->spec(), *view));
     if (!registry::IsMovableTag(meaning.container().image())) continue;
     *out.mutable_pin() = PinOfNextTask(*view, *service);
-    if (!std::ranges::contains(request.look_up(), meaning.name())) continue;
+    if (!is_asked) continue;
     ++all->open;
     sources.lookup.Ask(meaning.container(), [all, name = meaning.name()](std::string digest) {
       (*all->facts().mutable_services())[name].set_registry_digest(std::move(digest));

@@ -77,10 +77,14 @@ bool ClusterTags::IsOnlyInEngine(const std::string& tag) const {
 }
 
 bool ClusterTags::Has(const std::string& tag) const {
+  return !InEngines(tag).empty() || IsInStore(tag);
+}
+
+bool ClusterTags::IsInStore(const std::string& tag) const {
   const auto has_tag = [&tag](const swarmd::v1::Image& image) {
     return TaggedName(image.name()) == tag;
   };
-  return !InEngines(tag).empty() || std::ranges::any_of(listed_.images(), has_tag);
+  return std::ranges::any_of(listed_.images(), has_tag);
 }
 
 bool ClusterTags::MayHave(const std::string& tag) const {
@@ -106,6 +110,10 @@ bool ClusterTags::Runs(const pb::ServiceSpec& service, const std::string& digest
   return HasDigest(service) && (pin.digest().empty() || is_that_image(pin.digest())) &&
          std::ranges::all_of(pin.node_digests(),
                              [&](const auto& one) { return is_that_image(one.second); });
+}
+
+bool ClusterTags::RunsInEngine(const pb::ServiceSpec& service) const {
+  return !FactsOf(service).pin().tagged_ids().empty();
 }
 
 bool ClusterTags::RunsPulledImage(const pb::ServiceSpec& service) const {
@@ -152,7 +160,7 @@ std::optional<services::ImageOrigin> ClusterTags::OriginOfNewerPull(const pb::Se
   if (newest == nullptr || ToWallTime(newest->named_at()) <= own_at.value_or(pulled_at))
     return std::nullopt;
   // An engine pulls by itself, so the images of the nodes' own stores may be older than its image.
-  if (!FactsOf(service).pin().tagged_ids().empty() && !InEngines(tag).empty()) return std::nullopt;
+  if (RunsInEngine(service) && !InEngines(tag).empty()) return std::nullopt;
   // A node that still has an earlier image under the tag must not run that one.
   return digests.size() == 1 ? services::ImageOrigin::kNode : services::ImageOrigin::kRegistry;
 }

@@ -4,7 +4,9 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "cli/command.h"
 #include "convert/stack.h"
@@ -30,12 +32,18 @@ class ClusterTags {
   bool IsOnlyInEngine(const std::string& tag) const;
   // Whether a node is known to have the tag.
   bool Has(const std::string& tag) const;
+  // Whether a node has the tag in its own store, and not just in its engine.
+  bool IsInStore(const std::string& tag) const;
+  // Whether this command has made the nodes pull the tag.
+  bool WasJustPulled(const std::string& tag) const { return just_pulled_.contains(tag); }
+  void SetJustPulled(std::set<std::string> tags) { just_pulled_ = std::move(tags); }
   // Returns false if it is certain that no node has the tag.
   bool MayHave(const std::string& tag) const;
 
   // Returns false if the service's next task will resolve the tag.
   bool HasDigest(const pb::ServiceSpec& service) const;
   bool Runs(const pb::ServiceSpec& service, const std::string& digest) const;
+  bool RunsInEngine(const pb::ServiceSpec& service) const;
   // Whether its image came from a registry, which may have a newer one.
   bool RunsPulledImage(const pb::ServiceSpec& service) const;
   // Whether a user has loaded, built or pulled another image under the service's tag.
@@ -56,6 +64,7 @@ class ClusterTags {
   Status status_;
   swarmd::v1::ListImagesResponse listed_;
   std::map<std::string, std::string> loaded_;  // digests by tag
+  std::set<std::string> just_pulled_;
 };
 
 }  // namespace swarm::ctl

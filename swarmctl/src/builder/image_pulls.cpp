@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "base/encoding.h"
-#include "builder/cluster_tags.h"
 #include "compose_commands/container_names.h"
 #include "conditions/node_report.h"
 #include "image/calls.h"
@@ -43,6 +42,7 @@ struct WantedPull {
   std::set<std::string> nodes = {};  // IDs; "" leaves the choice to the scheduler
   std::size_t open = 0;              // the nodes that have not finished
   Status outcome = {};
+  Status lookup = {};  // an error if the registry has not answered this machine
 };
 
 // Returns why the service's image is not pulled, or null.
@@ -58,6 +58,29 @@ const char* ReasonToSkip(const convert::StackService& service, const ClusterTags
   return only_missing && !tag.ends_with(":latest") && tags.Has(tag)
              ? "Skipped Image is already present locally"
              : nullptr;
+}
+
+// Leaves out the images that can be built, because a failed pull is no error for them.
+convert::Stack PartThatMustBePulled(const convert::Stack& stack, const std::string& flag,
+                                    const ClusterTags& tags) {
+  std::set<std::string> built;
+  for (const auto* services : {&stack.services, &stack.image_lenders}) {
+    for (const auto& [key, service] : *services) {
+      if (service.build) built.insert(TaggedName(service.spec.task().container().image()));
+    }
+  }
+  convert::Stack part;
+  part.name = stack.name;
+  for (const auto& [key, service] : stack.services) {
+    const std::string& image = service.spec.task().container().image();
+    const bool pulls = flag.empty() || flag == "policy"
+                           ? service.pull.kind == PullPolicy::kAlways
+                           : flag == "always" && service.pull.kind != PullPolicy::kBuild;
+    if (pulls && registry::IsMovableTag(image) && !built.contains(TaggedName(image)) &&
+        tags.LoadedDigest(TaggedName(image)).empty())
+      part.services.emplace_back(key, service).second.pull = {PullPolicy::kAlways};
+  }
+  return part;
 }
 
 pb::ServiceSpec JobThatPulls(const pb::ServiceSpec& user, const std::string& node, WallTime now) {
@@ -109,8 +132,9 @@ class Puller {
           "this leader cannot pull ahead of a deployment; upgrade it, or use `up --pull always`"};
     }
     SWARM_RETURN_IF_ERROR(ChoosePulls());
+    for (const auto& [image, pull] : pulls_) Say(image, "Pulling");
     if (options_.dry_run) return Status::Ok();
-    AskRegistries();
+    AskRegistries([this](const std::string& image) { return MayFallBack(image); });
     SWARM_RETURN_IF_ERROR(AwaitNodes());
     for (const auto& [image, pull] : pulls_) {
       if (pull.outcome.ok()) continue;
@@ -122,6 +146,21 @@ class Puller {
       }
     }
     return Status::Ok();
+  }
+
+  // Pulls the images whose registries do not answer this machine, and returns their tags.
+  Result<std::set<std::string>> PullUnresolved() {
+    SWARM_RETURN_IF_ERROR(ChoosePulls());
+    AskRegistries([](const std::string&) { return true; });
+    std::erase_if(pulls_, [](const auto& one) { return one.second.lookup.ok(); });
+    for (const auto& [image, pull] : pulls_) Say(image, "Pulling");
+    if (!pulls_.empty()) SWARM_RETURN_IF_ERROR(AwaitNodes());
+    std::set<std::string> pulled;
+    for (const auto& [image, pull] : pulls_) {
+      if (!pull.outcome.ok()) return pull.outcome.WithContext("pulling " + image + " failed");
+      pulled.insert(TaggedName(image));
+    }
+    return pulled;
   }
 
  private:
@@ -166,8 +205,7 @@ class Puller {
       const auto old = std::ranges::find(stored.services(), name, &NameOf<pb::Service>);
       if (old != stored.services().end()) KeepLogin(old->spec(), &spec);
       SWARM_RETURN_IF_ERROR(logins.Apply(&spec));
-      const auto [pull, is_new] = pulls_.try_emplace(image, WantedPull{spec});
-      if (is_new) Say(image, "Pulling");
+      const auto pull = pulls_.try_emplace(image, WantedPull{spec}).first;
       pull->second.is_optional = pull->second.is_optional && service.build;
       const bool is_free = spec.task().placement().constraints().empty();
       if (placed[name].empty()) placed[name] = {is_free ? project_node : ""};
@@ -179,20 +217,29 @@ class Puller {
     return Status::Ok();
   }
 
-  // A node falls back on the image that it has if the registry fails, which must not pass for a
-  // pull. So the registry must answer this machine or the leader.
-  void AskRegistries() {
+  // If the registry fails, a node's store falls back on the image that it has. An engine's job
+  // fails instead.
+  bool MayFallBack(const std::string& image) const {
+    return registry::IsMovableTag(image) && tags_.IsInStore(TaggedName(image)) &&
+           !tags_.RunsInEngine(pulls_.at(image).user);
+  }
+
+  template <class Filter>
+  void AskRegistries(const Filter& is_asked_for) {
     if (run_.environment.registry_timeout == Duration::zero()) return;
     std::set<ImageQuery> queries;
     for (const auto& [image, pull] : pulls_) {
-      if (!registry::IsMovableTag(image) || !tags_.Has(TaggedName(image))) continue;
-      queries.insert({image, pull.user.task().container().pull_options().registry_auth(), ""});
+      if (is_asked_for(image))
+        queries.insert({image, pull.user.task().container().pull_options().registry_auth(), ""});
     }
-    for (const auto& [query, answer] : LookUpImages(queries, run_.environment.registry_timeout)) {
-      if (answer.ok()) continue;
-      WantedPull& pull = pulls_.at(query.image);
-      if (!LeaderFindsTagOf(pull.user.annotations().name())) pull.outcome = answer.status();
-    }
+    for (const auto& [query, answer] : LookUpImages(queries, run_.environment.registry_timeout))
+      pulls_.at(query.image).lookup = answer.status();
+  }
+
+  // A fallback must not pass for a pull, so the registry must answer this machine or the leader.
+  Status ConfirmPull(const std::string& image, const std::string& job) {
+    const Status& lookup = pulls_.at(image).lookup;
+    return lookup.ok() || !MayFallBack(image) || LeaderFindsTagOf(job) ? Status::Ok() : lookup;
   }
 
   bool LeaderFindsTagOf(const std::string& service) {
@@ -207,7 +254,6 @@ class Puller {
   Status AwaitNodes() {
     std::deque<std::pair<std::string, std::string>> waiting;  // images and nodes
     for (auto& [image, pull] : pulls_) {
-      if (!pull.outcome.ok()) continue;
       for (const std::string& node : pull.nodes) waiting.emplace_back(image, node);
       pull.open = pull.nodes.size();
     }
@@ -252,7 +298,7 @@ class Puller {
         if (state > pb::RUNNING || (state < pb::READY && !task.status.err.empty())) {
           End(id, {Code::kFailedPrecondition, rollout::ReasonOf(task)});
         } else if (state >= pb::READY) {
-          End(id, Status::Ok());
+          End(id, ConfirmPull(jobs_.at(id), NameOf(seen->second.service)));
         } else if (state == pb::PREPARING) {
           activity = rollout::ReasonOf(task);
         }
@@ -295,6 +341,18 @@ class Puller {
 
 Status PullImages(Invocation& run, const convert::Stack& stack, const PullOptions& options) {
   return Puller(run, stack, options).Run();
+}
+
+Result<ClusterTags> ReadTagsAfterPulls(Invocation& run, const convert::Stack& stack) {
+  ClusterTags tags = ClusterTags::Read(run, stack);
+  if (!stack.as_compose || run.flags.Bool("dry-run") || !tags.listed().has_of_stack()) return tags;
+  const convert::Stack pulled_part = PartThatMustBePulled(stack, run.flags.String("pull"), tags);
+  if (pulled_part.services.empty()) return tags;
+  SWARM_ASSIGN_OR_RETURN(auto pulled, Puller(run, pulled_part, {}).PullUnresolved());
+  if (pulled.empty()) return tags;
+  tags = ClusterTags::Read(run, stack);
+  tags.SetJustPulled(std::move(pulled));
+  return tags;
 }
 
 }  // namespace swarm::ctl

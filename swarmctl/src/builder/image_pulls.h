@@ -3,6 +3,7 @@
 
 #include <cstddef>
 
+#include "builder/cluster_tags.h"
 #include "cli/command.h"
 #include "convert/stack.h"
 
@@ -18,5 +19,9 @@ struct PullOptions {
 
 // Pulls on the nodes where the services run, or will probably run.
 Status PullImages(Invocation& run, const convert::Stack& stack, const PullOptions& options);
+
+// Reads the tags for a deployment. Under `compose`, a tag that must always be pulled, and whose
+// registry does not answer this machine, is first pulled by the nodes. Fails if they cannot.
+Result<ClusterTags> ReadTagsAfterPulls(Invocation& run, const convert::Stack& stack);
 
 }  // namespace swarm::ctl

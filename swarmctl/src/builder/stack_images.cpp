@@ -535,6 +535,7 @@ class StackImages::Impl {
   // Returns whether to ask a registry for the digest of the service's image.
   bool ShallResolve(const ServiceImage& service) const {
     if (ResolveMode() == "never" || services::RegistryOf(service.image()).empty()) return false;
+    if (tags_.WasJustPulled(service.name)) return false;
     const bool same = service.has_same_name();
     if (same && (ResolveMode() == "changed" || service.name.empty())) return false;
     const bool asks = !ResolveMode().empty() || (same && FollowsTag(service));

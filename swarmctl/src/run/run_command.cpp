@@ -57,6 +57,7 @@ Result<pb::ServiceSpec> JobToRun(Invocation& run, const RunSource& source,
   }
   if (own_node) replica.node = own_node;
   SWARM_ASSIGN_OR_RETURN(pb::ServiceSpec job, OneOffJob(service, replica));
+  if (wanted.renewal) services::AskForRenewal({*wanted.renewal, run.now}, &job);
   SWARM_RETURN_IF_ERROR(ApplyRunOptions(options, service.spec(), &job));
   for (const std::string& path : replica.unshared_paths) {
     run.Warn("the command does not see the service's data in " + path +

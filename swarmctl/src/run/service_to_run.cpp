@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "builder/image_pulls.h"
 #include "builder/stack_images.h"
 #include "cli/errors.h"
 #include "compose/paths.h"
@@ -13,6 +14,7 @@
 #include "model/service.h"
 #include "output/words.h"
 #include "registry/pinning.h"
+#include "registry/reference.h"
 #include "run/dependencies.h"
 #include "stacks/apply.h"
 #include "stacks/copy_calls.h"
@@ -27,6 +29,7 @@
 #include "stacks/short_names.h"
 #include "stacks/stack_commands.h"
 #include "stacks/stored_variables.h"
+#include "swarm/times.h"
 
 namespace swarm::ctl {
 namespace {
@@ -86,6 +89,22 @@ void KeepOnly(const std::string& key, convert::Stack* stack) {
   DropUnusedObjects(stack);
 }
 
+// Returns from where the next `compose up` takes a newer image for the deployed services with this
+// tag. A job and a service that is not deployed follow them.
+std::optional<services::ImageOrigin> RenewalOfTag(const std::string& image,
+                                                  const pb::ListServicesResponse& stored,
+                                                  const ClusterTags& tags) {
+  for (const pb::Service& service : stored.services()) {
+    const model::Service meaning = model::Of(service);
+    if (meaning.IsJob() || meaning.container().image() != image) continue;
+    if (tags.WasReplaced(service.spec())) return services::ImageOrigin::kNode;
+    const auto last = services::RenewalOf(meaning);
+    const WallTime pulled_at = last ? last->at : ToWallTime(service.meta().created_at());
+    if (const auto origin = tags.OriginOfNewerPull(service.spec(), pulled_at)) return origin;
+  }
+  return std::nullopt;
+}
+
 // The steps of a deployment for one service, up to where the service would be written.
 class RunPreparation {
  public:
@@ -97,7 +116,7 @@ class RunPreparation {
     const pb::EndpointSpec endpoint = wanted().spec.endpoint();
     SWARM_RETURN_IF_ERROR(AdaptMounts());
     SWARM_RETURN_IF_ERROR(ProvideImage());
-    ServiceToRun out{.service = {}, .deployed = {}, .volumes = stack_.volumes};
+    ServiceToRun out{.service = {}, .deployed = {}, .volumes = stack_.volumes, .renewal = renewal_};
     SWARM_ASSIGN_OR_RETURN(*out.service.mutable_spec(), ProvideObjects());
     *out.service.mutable_spec()->mutable_endpoint() = endpoint;
     const auto old =
@@ -169,8 +188,8 @@ class RunPreparation {
         Escaped(Join(commands, " and ")) + "\n";
   }
 
-  // The job has the image of the deployed service if both name the same tag. Any other image must
-  // be named by its digest, so that the tag keeps its meaning for the deployed services.
+  // The job gets the image that the next `compose up` would deploy. Without a digest or a renewal,
+  // that is the image of the deployed services with the same tag.
   Status ProvideImage() {
     convert::PullPolicy& policy = wanted().pull;
     if (policy.kind == convert::PullPolicy::kUnset) policy.kind = convert::PullPolicy::kMissing;
@@ -181,13 +200,16 @@ class RunPreparation {
       SWARM_ASSIGN_OR_RETURN(flags, WithFlagValue(flags, "resolve-image", "always"));
     }
     ProgressOutput output(run_, std::move(flags));
-    const ClusterTags tags = ClusterTags::Read(output.run(), stack_);
+    SWARM_ASSIGN_OR_RETURN(const ClusterTags tags, ReadTagsAfterPulls(output.run(), stack_));
     SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(output.run(), &stack_, stored_, tags));
     if (!is_dry()) SWARM_RETURN_IF_ERROR(images.BuildForOneOff());
     std::string& image = *wanted().spec.mutable_task()->mutable_container()->mutable_image();
-    if (wanted().renewal && !image.contains('@')) {
-      const std::string digest = tags.LoadedDigest(TaggedName(image));
-      if (!digest.empty()) image += "@" + digest;
+    if (!registry::IsMovableTag(image)) return Status::Ok();
+    const auto renewal = wanted().renewal ? wanted().renewal : RenewalOfTag(image, stored_, tags);
+    if (const std::string digest = tags.LoadedDigest(TaggedName(image)); digest.empty()) {
+      renewal_ = renewal;
+    } else if (renewal) {
+      image += "@" + digest;
     }
     return Status::Ok();
   }
@@ -210,6 +232,7 @@ class RunPreparation {
   const std::string key_;
   pb::ListServicesResponse stored_;
   MountReport mounts_;
+  std::optional<services::ImageOrigin> renewal_;
 };
 
 // Returns nothing if there are no files here, and none were named.

@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "compose/project.h"
 #include "convert/stack.h"
+#include "service/image_renewal.h"
 
 namespace swarm::ctl {
 
@@ -16,6 +17,8 @@ struct ServiceToRun {
   pb::Service service;
   pb::ServiceSpec deployed;                             // empty if it is not deployed
   std::map<std::string, convert::StackVolume> volumes;  // the project's, by their keys
+  // Set if the tag has a newer image than the deployed services run.
+  std::optional<services::ImageOrigin> renewal = {};
 };
 
 // Either `project` or `deployed` is set. The project's `service` is the service's key.

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/foreign_texts.h"
+#include "builder/image_pulls.h"
 #include "builder/stack_images.h"
 #include "image/calls.h"
 #include "kit/caller.h"
@@ -195,7 +196,7 @@ class Deployment {
     SWARM_RETURN_IF_ERROR(AddLabels());
     SWARM_RETURN_IF_ERROR(ApplyScope(options_.scope, &stack_));
     SWARM_RETURN_IF_ERROR(GuardVariables(run_.client, stored_, &stack_));
-    const ClusterTags tags = ClusterTags::Read(run_, stack_);
+    SWARM_ASSIGN_OR_RETURN(const ClusterTags tags, ReadTagsAfterPulls(run_, stack_));
     if (!stack_.starts && !tags.listed().has_of_stack()) SWARM_RETURN_IF_ERROR(CheckCanStop(run_));
     SWARM_RETURN_IF_ERROR(FindComposeProject(tags.listed().of_stack()));
     SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run_, &stack_, stored_, tags));

@@ -264,6 +264,7 @@ class ImagesTest(Rig):
         self.assert_replaces(set())
         before = self.running()
         self.compose("pull")
+        self.assertEqual(self.compose("run --rm -T db cat /version")[0], "2")
         self.assertEqual(self.running(), before)
         self.assert_replaces({"db.1"})
         self.assertEqual(self.inside("db", "cat /version"), "2")
@@ -278,6 +279,7 @@ class ImagesTest(Rig):
         registry.kill()
         registry.wait()
         self.compose("pull db", code=1)
+        self.assertIn(f"pulling {self.REMOTE} failed", self.up("--pull always db", code=1))
         self.compose("pull --ignore-pull-failures db")
 
 
