@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 #include <random>
+#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -284,8 +285,7 @@ class Puller {
 
   // Ends the jobs that have an outcome. Returns what one of the others is doing.
   Result<std::string> LookAtJobs() {
-    std::vector<std::string> ids;
-    for (const auto& [id, image] : jobs_) ids.push_back(id);
+    const auto ids = jobs_ | std::views::keys | std::ranges::to<std::vector>();
     SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(run_.client, ids));
     std::string activity;
     for (const std::string& id : ids) {

@@ -240,6 +240,7 @@ class Planner {
       if (!IsServiceOf(stack_.name, *service)) continue;
       if (stack_.left_out.contains(NameOf(*service))) {
         plan_.spared[NameOf(*service)] = "the command does not name it";
+        plan_.left_out.push_back(NameOf(*service));
       } else {
         plan_.orphans.push_back(service);
       }

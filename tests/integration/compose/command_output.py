@@ -9,6 +9,7 @@ CHANCE = [
     (r"\r|\x1b\[[0-9;]*[A-Za-z]", ""),
     (r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| \+0000 UTC)", "TIME"),
     (r"(Less than a|About an?|\d+) (second|minute|hour|day|week|month|year)s?", "AGE"),
+    (r'(?<="ID":")\w{12}(?=")|^[a-z]{12}$', "ID"),
     (r"\b(sha256:)?[0-9a-f]{64}\b|\b(?=[a-z]*\d)([0-9a-z]{12}|[0-9a-z]{25})\b", "ID"),
     # Compose widens the prefix while it learns the names.
     (r"(?m)^(\S+) +\| ", r"\1 | "),
