@@ -210,6 +210,7 @@ Status RemoveDependantsFirst(Invocation& run, const StackParts& parts) {
     for (const Dependency& needed : direct) needs[name].push_back(needed.name);
   }
   std::vector<const pb::Service*> left;
+  left.reserve(parts.services.size());
   for (const pb::Service& service : parts.services) left.push_back(&service);
   // The services whose tasks no other removal waits for.
   std::vector<std::pair<const pb::Service*, SteadyTime>> awaited_last;

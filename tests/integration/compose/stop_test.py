@@ -116,6 +116,7 @@ class StopTest(Rig):
         self.ctl("stack", "rm", "shop")
 
     def test(self):
+        self.renew_files_and_volumes()
         project = {"name": "shop", "services": SERVICES, "volumes": {"log": {}},
                    "configs": {"own": {"content": "text"}, "shop_typed": {"external": True}}}
         self.ctl("config", "create", "shop_typed", "--label", "com.docker.stack.namespace=shop", data=b"text")
@@ -127,7 +128,7 @@ class StopTest(Rig):
         self.restart_and_signal()
         self.remove()
 
-    def test_renewed_files_and_volumes(self):
+    def renew_files_and_volumes(self):
         app = {"image": "box:1", "command": ["/busybox", "sleep", "999"], "stop_grace_period": "0s",
                "restart": "always", "volumes": ["/data"], "secrets": ["key"], "configs": ["text"],
                "pre_start": [{"command": ["sh", "-c", "echo step >> /data/steps"]}]}

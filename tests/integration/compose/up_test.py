@@ -264,7 +264,7 @@ class ImagesTest(Rig):
         self.assert_replaces(set())
         before = self.running()
         self.compose("pull")
-        self.assertEqual(self.compose("run --rm -T db cat /version")[0], "2")
+        self.assertEqual(self.compose("run --rm -T db sh -c cat</version")[0], "2")
         self.assertEqual(self.running(), before)
         self.assert_replaces({"db.1"})
         self.assertEqual(self.inside("db", "cat /version"), "2")
