@@ -54,7 +54,9 @@ Status ChooseStreams(const Flags& flags, StreamRequest::Exec* exec) {
   if (flags.Given("tty")) has_terminal = flags.Bool("tty");
   if (flags.Given("no-tty")) has_terminal = !flags.Bool("no-tty");
   // A terminal cannot pass on the end of the input, so the command would wait forever.
-  if (has_terminal && input == InputKind::kData) {
+  const bool awaits_input =
+      input != InputKind::kNone || (wants_input && flags.Given("interactive"));
+  if (has_terminal && awaits_input && input != InputKind::kTerminal) {
     return Bad(
         "standard input is not a terminal\n"
         "hint: leave out -t to give the command a file or a pipe, or add --interactive=false");

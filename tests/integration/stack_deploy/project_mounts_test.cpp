@@ -290,7 +290,7 @@ services:
 volumes: {data: {}}
 secrets: {key: {file: key}}
 )");
-  EXPECT_EQ(Good(InFolder({"run", "tool", "cat", "/note"})), "file\n");
+  EXPECT_EQ(Good(InFolder({"run", "tool", "sh", "-c", "cat /note"})), "file\n");
   manager().GoodCtl(Deploy());
   EXPECT_EQ(manager().GoodCtl({"exec", "db", "sh", "-c", "cat /data/row"}), "row\n");
   EXPECT_EQ(manager().GoodCtl({"run", "db", "sh", "-c", "cat /data/row"}), "row\n");

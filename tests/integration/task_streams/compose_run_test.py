@@ -175,7 +175,7 @@ class ComposeRunTest(NamespaceCluster):
             self.assertEqual(client.stdout.readline(), b"ready\n")
             client.kill()
         until(lambda: "-run-" not in self.compose("ps", "--all", "--status", "running"))
-        self.compose("down")
+        self.compose("--profile", "tools", "down")
         self.assertNotIn("still in use", self.said)
         self.assertEqual([name for name in self.services() if "-run-" in name], [])
 
