@@ -177,15 +177,16 @@ TEST_F(BuildsTest, AFolderBecomesAPageOnThreeNodesWithoutARegistry) {
   EXPECT_THAT(Good(Deploy()), testing::ContainsRegex("image shop-web:build-[0-9a-f]+ removed"));
 
   n1.GoodCtl({"stack", "rm", "shop"});
+  // The newest build of a name counts as tagged.
+  n1.GoodCtl({"image", "prune"});
+  EXPECT_THAT(n1.GoodCtl({"image", "ls"}), HasSubstr("build-"));
   const Words tags = {"docker", "-H", n1.engine().address(), "images", "--format={{.Tag}}"};
   EXPECT_TRUE(Eventually(
       [&] {
-        n1.GoodCtl({"image", "prune"});
+        n1.GoodCtl({"image", "prune", "--all"});
         return !Good(Execute(tags)).contains("sha256-");
       },
       60s));
-  EXPECT_THAT(n1.GoodCtl({"image", "ls"}), HasSubstr("build-"));
-  n1.GoodCtl({"image", "prune", "--all"});
   EXPECT_THAT(n1.GoodCtl({"image", "ls"}), Not(HasSubstr("build-")));
 }
 
