@@ -158,6 +158,7 @@ TEST_F(LocalVolumesTest, AStoppedServiceKeepsItsVolumeUnlessTheDataIsLost) {
   EXPECT_THAT(ListVolumes(*world_.view(), {}, {}).at(0).volumes(0).tasks(),
               testing::ElementsAre("db (stopped)"));
   EXPECT_EQ(Call(BeginRemove, "data", "n3"), "") << "this copy is not the service's";
+  Report("n3", {});
 
   EXPECT_EQ(Move("data", "n2"), "");
   EXPECT_THAT(Call(BeginRemove, "data", "n2"), refusal);

@@ -132,16 +132,21 @@ pb::ServiceSpec OutlineOf(const swarmd::v1::RemovedService& removed) {
   return out;
 }
 
-// Returns when the oldest of the volumes that `down -v` would delete was created.
+// Returns when the oldest of the stack's data was created. A folder may be of any age.
 Result<WallTime> BeginOfData(Client& client, const convert::Stack& stack) {
+  Names own;
+  for (const auto& [key, volume] : stack.volumes) own.insert(volume.name);
+  for (const auto& [key, service] : stack.services) {
+    for (const model::Mount& mount : model::Of(service.spec).Mounts()) {
+      if (!mount.WritesData()) continue;
+      if (mount.Is(model::Mount::Kind::kFolder)) return WallTime::min();
+      own.insert(mount.source());
+    }
+  }
   const auto listed = ListLocalVolumes(client, {});
   WallTime out = WallTime::max();
   if (IsLacking(listed.status())) return out;
   SWARM_RETURN_IF_ERROR(listed.status());
-  Names own;
-  for (const auto& [key, volume] : stack.volumes) {
-    if (!volume.external) own.insert(volume.name);
-  }
   for (const LocalVolume& copy : listed->volumes()) {
     if (own.contains(copy.volume().name()) && copy.state() != LocalVolume::SET_ASIDE)
       out = std::min(out, ToWallTime(copy.volume().created_at()));
@@ -152,7 +157,7 @@ Result<WallTime> BeginOfData(Client& client, const convert::Stack& stack) {
 // Returns the removed services whose data the deployment would use again.
 Result<std::vector<pb::ServiceSpec>> RemovedWithData(Client& client, const convert::Stack& stack) {
   std::vector<pb::ServiceSpec> out;
-  if (stack.variable_use.lacking.empty() || stack.volumes.empty()) return out;
+  if (stack.variable_use.lacking.empty()) return out;
   swarmd::v1::ListVariablesRequest request;
   request.set_stack(stack.name);
   const auto listed = client.Call(swarmd::v1::Variables::kListVariables, request);

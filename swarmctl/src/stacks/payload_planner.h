@@ -81,7 +81,9 @@ class PayloadPlanner {
         // A copied project file is also obsolete once the project no longer has the file.
         const bool shipped = IsProjectFile(version->spec().annotations());
         if (!shipped && !declared_.contains(name)) continue;
-        const bool kept = kept_.contains(version) || used.contains(version->id());
+        // A replaced version is what keeps an outdated file from bringing its value back.
+        const bool kept = kept_.contains(version) || used.contains(version->id()) ||
+                          services::IsReplaced(*version);
         if (!kept && model::StackOf(*version) == stack_) out.push_back(version);
       }
     }

@@ -57,7 +57,7 @@ struct Plan : rollout::ServicePlan {
   std::vector<std::string> notes;              // information for the user, not warnings
   std::vector<swarmd::v1::VolumeNotice> data;  // the leader's notices on how data is affected
   bool as_compose = false;
-  std::vector<std::string> left_out;  // names of the bystanders that the files define
+  std::vector<std::string> left_out;  // deployed services of the files that are spared
   // Why no node would run a service. These are errors, but only warnings with --no-validate.
   std::vector<std::string> obstacles;
   std::string unchecked;  // a warning about checks that could not be made; may be empty

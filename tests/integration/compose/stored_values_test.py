@@ -57,6 +57,7 @@ class StoredValuesTest(NamespaceCluster):
         self.assertEqual(self.ctl("secret", "ls", "-q"), "")
         self.try_copied_mounts()
         self.try_removal_after_update()
+        self.try_lacking_variable_with_a_folder()
 
     def try_copied_mounts(self):
         web = {"image": "box:1", "command": ["sh", "-c", "exec sleep 999"], "stop_grace_period": "0s",
@@ -87,8 +88,22 @@ class StoredValuesTest(NamespaceCluster):
             self.ctl(*removal)
             self.assertEqual(sorted(self.ctl("secret", "ls", "-q").split()), versions)
             self.assertIn("has replaced", self.deploy(*self.ci, code=255))
+        Path("own").write_text("fresh")
+        self.deploy(*self.ci)
+        Path("own").write_text("old")
+        self.assertIn("has replaced", self.deploy(*self.ci, code=255))
         self.ctl("compose", "down", "-v")
         self.assertEqual(self.ctl("secret", "ls", "-q"), "")
+
+    def try_lacking_variable_with_a_folder(self):
+        web = {"image": "box:1", "command": ["sh", "-c", "exec sleep 999"], "stop_grace_period": "0s",
+               "environment": {"MODE": "${MODE:-dev}"}, "volumes": ["./rows:/rows"]}
+        Path("compose.yaml").write_text(json.dumps({"name": "shop", "services": {"web": web}}))
+        Path(".env").write_text("MODE=production\n")
+        self.ctl("compose", "up", "-d")
+        self.ctl("compose", "down", "-v")
+        Path(".env").unlink()
+        self.assertIn("variable MODE is not set", self.deploy(code=255))
 
     def try_lacking_variable(self):
         Path(".env").write_text("PASSWORD=hunter2\n")
