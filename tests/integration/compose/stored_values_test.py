@@ -98,12 +98,12 @@ class StoredValuesTest(NamespaceCluster):
     def try_lacking_variable_with_a_folder(self):
         web = {"image": "box:1", "command": ["sh", "-c", "exec sleep 999"], "stop_grace_period": "0s",
                "environment": {"MODE": "${MODE:-dev}"}, "volumes": ["./rows:/rows"]}
-        Path("compose.yaml").write_text(json.dumps({"name": "shop", "services": {"web": web}}))
+        Path("compose.yaml").write_text(json.dumps({"name": "wiki", "services": {"web": web}}))
         Path(".env").write_text("MODE=production\n")
         self.ctl("compose", "up", "-d")
         self.ctl("compose", "down", "-v")
         Path(".env").unlink()
-        self.assertIn("variable MODE is not set", self.deploy(code=255))
+        self.assertIn("variable MODE is not set", self.attempt("compose", "up", "-d").stderr.decode())
 
     def try_lacking_variable(self):
         Path(".env").write_text("PASSWORD=hunter2\n")
