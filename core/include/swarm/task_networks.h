@@ -73,8 +73,9 @@ class SWARM_EXPORT TaskNetworks {
                        Function<void(Result<ConnectedTask>)> done) noexcept = 0;
   // Makes the task reachable through its service's names, virtual IPs and published ports.
   virtual void Announce(std::string_view task_id) noexcept = 0;
-  // Reverses Announce. `done` runs once no node sends new connections to the task; the agent waits
-  // for it for at most 20 seconds. Existing connections continue.
+  // Reverses Announce. `done` runs once no node prefers the task for new connections; the agent
+  // waits for it for at most 20 seconds. A stack's task may still get connections while no other
+  // task can serve. Existing connections continue.
   virtual void Withdraw(std::string_view task_id, Function<void()> done) noexcept = 0;
   // Removes everything that Connect has made. The namespace may be gone already.
   virtual void Disconnect(std::string_view task_id, Function<void()> done) noexcept = 0;
